@@ -51,7 +51,7 @@ pub(crate) struct AdminClient {
 
 /// A failed admin request.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Missing {
+pub(crate) enum AdminClientError {
     #[error("the node is not running: nothing is listening on {}; {advice}", socket.display())]
     NotRunning {
         socket: PathBuf,
@@ -63,13 +63,13 @@ pub(crate) enum Missing {
         "cannot connect to {}: permission denied; run the command as the user that runs the node",
         .0.display()
     )]
-    NotAllowed(PathBuf),
+    PermissionDenied(PathBuf),
     /// The request may have reached the node, but the connection broke or timed out.
     #[error(
         "no response from {}: if you requested a change, its outcome is unknown; check the status \
          before you retry", socket.display()
     )]
-    NoAnswer {
+    NoResponse {
         socket: PathBuf,
         #[source]
         source: reqwest::Error,
@@ -79,14 +79,14 @@ pub(crate) enum Missing {
         "cannot parse the response from {path} (check that the node runs the same version as this \
          binary)"
     )]
-    Unreadable {
+    InvalidResponse {
         path: String,
         #[source]
         source: serde_json::Error,
     },
     /// The node returned an error response.
     #[error("{title}: {detail}")]
-    Refused {
+    Rejected {
         /// The HTTP status.
         status: u16,
         title: String,
@@ -96,7 +96,7 @@ pub(crate) enum Missing {
 
 impl AdminClient {
     /// Creates a client for the node described by a configuration file.
-    pub(crate) fn of(config_file: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn from_config_file(config_file: &Path) -> anyhow::Result<Self> {
         let config = Config::load_without_secrets(config_file, environment()?)?;
         Self::new(&config, config_file)
     }
@@ -167,44 +167,46 @@ impl AdminClient {
             Ok(list) => return Ok(list.value.coins),
             Err(error) => error,
         };
-        match error.downcast_ref::<Missing>() {
+        match error.downcast_ref::<AdminClientError>() {
             // The node runs a release without multi-coin support.
-            Some(Missing::Refused { status: 404, .. }) => Ok(vec![Coin::default().into()]),
+            Some(AdminClientError::Rejected { status: 404, .. }) => {
+                Ok(vec![Coin::default().into()])
+            }
             _ => Err(error),
         }
     }
 
     /// Sends a GET request and parses the response.
-    pub(crate) async fn get<T: DeserializeOwned>(&self, question: Get<T>) -> anyhow::Result<T> {
-        let answer = self.get_as_it_comes(&question).await?;
-        Ok(meaning(question.path(), answer)?)
+    pub(crate) async fn get<T: DeserializeOwned>(&self, endpoint: Get<T>) -> anyhow::Result<T> {
+        let response = self.get_raw(&endpoint).await?;
+        Ok(parse_response(endpoint.path(), response)?)
     }
 
     /// Like [`Self::get`], with a timeout for long-running requests.
-    pub(crate) async fn get_slowly<T: DeserializeOwned>(
+    pub(crate) async fn get_long_running<T: DeserializeOwned>(
         &self,
-        question: Get<T>,
+        endpoint: Get<T>,
     ) -> anyhow::Result<T> {
-        let request = self.http.get(self.url_of(&question)?).timeout(SLOW_TIMEOUT);
-        Ok(meaning(question.path(), self.answer(request).await?)?)
+        let request = self.http.get(self.url_for(&endpoint)?).timeout(SLOW_TIMEOUT);
+        Ok(parse_response(endpoint.path(), self.response(request).await?)?)
     }
 
     /// Sends a GET request and returns the raw JSON, which preserves fields added by newer nodes.
-    pub(crate) async fn get_as_it_comes<T>(&self, question: &Get<T>) -> anyhow::Result<Value> {
-        let request = self.http.get(self.url_of(question)?);
-        Ok(self.answer(request).await?)
+    pub(crate) async fn get_raw<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Value> {
+        let request = self.http.get(self.url_for(endpoint)?);
+        Ok(self.response(request).await?)
     }
 
     /// Sends a GET request and prints the response, either formatted by `text` or as raw JSON.
     pub(crate) async fn show<T: DeserializeOwned>(
         &self,
-        question: Get<T>,
+        endpoint: Get<T>,
         output: OutputFormat,
         text: impl FnOnce(&T) -> String,
     ) -> anyhow::Result<()> {
         match output {
-            OutputFormat::Text => print!("{}", text(&self.get(question).await?)),
-            OutputFormat::Json => println!("{:#}", self.get_as_it_comes(&question).await?),
+            OutputFormat::Text => print!("{}", text(&self.get(endpoint).await?)),
+            OutputFormat::Json => println!("{:#}", self.get_raw(&endpoint).await?),
         }
         Ok(())
     }
@@ -212,12 +214,12 @@ impl AdminClient {
     /// Sends a POST request and parses the response.
     pub(crate) async fn post<B: Serialize, T: DeserializeOwned>(
         &self,
-        question: Post<B, T>,
+        endpoint: Post<B, T>,
         body: &B,
     ) -> anyhow::Result<T> {
-        let url = format!("{SERVER}{}", self.coin.path(question.path()));
-        let answer = self.answer(self.http.post(url).json(body)).await?;
-        meaning(question.path(), answer)
+        let url = format!("{SERVER}{}", self.coin.path(endpoint.path()));
+        let response = self.response(self.http.post(url).json(body)).await?;
+        parse_response(endpoint.path(), response)
             .context("the node accepted the request, so the change is applied or in progress")
     }
 
@@ -226,18 +228,18 @@ impl AdminClient {
     pub(crate) async fn change_members(
         &self,
         change: MemberChange,
-        mut tell: impl FnMut(&str),
+        mut on_progress: impl FnMut(&str),
     ) -> anyhow::Result<()> {
         let request = MemberRequest { author: user_name(), change };
-        let mut told = String::new();
+        let mut last_detail = String::new();
         loop {
-            let question = paths::CHANGE_MEMBERS.of(request.change.name());
-            let answer = self.post(question, &request).await?;
-            if answer.detail != told {
-                tell(&answer.detail);
-                told = answer.detail;
+            let endpoint = paths::CHANGE_MEMBERS.with_segment(request.change.name());
+            let response = self.post(endpoint, &request).await?;
+            if response.detail != last_detail {
+                on_progress(&response.detail);
+                last_detail = response.detail;
             }
-            if answer.is_done {
+            if response.is_done {
                 return Ok(());
             }
             tokio::time::sleep(CATCH_UP_INTERVAL).await;
@@ -247,46 +249,49 @@ impl AdminClient {
     /// Streams a line-based response, passing each line to `on_line` as it arrives.
     pub(crate) async fn get_lines<T>(
         &self,
-        question: &Get<T>,
-        take: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
+        endpoint: &Get<T>,
+        on_line: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
     ) -> anyhow::Result<()> {
-        let request = self.http.get(self.url_of(question)?).timeout(SLOW_TIMEOUT);
-        let mut answer = self.send(request).await?;
-        let mut waiting = Vec::new();
-        while let Some(chunk) = answer.chunk().await.map_err(|error| self.missing(error))? {
-            waiting.extend_from_slice(&chunk);
-            let Some(end) = waiting.iter().rposition(|byte| *byte == b'\n') else {
+        let request = self.http.get(self.url_for(endpoint)?).timeout(SLOW_TIMEOUT);
+        let mut response = self.send(request).await?;
+        let mut buffer = Vec::new();
+        while let Some(chunk) =
+            response.chunk().await.map_err(|error| self.classify_error(error))?
+        {
+            buffer.extend_from_slice(&chunk);
+            let Some(end) = buffer.iter().rposition(|byte| *byte == b'\n') else {
                 continue;
             };
             let lines =
-                std::str::from_utf8(&waiting[..end]).context("cannot read the node's response")?;
-            lines.lines().try_for_each(&mut *take)?;
-            waiting.drain(..=end);
+                std::str::from_utf8(&buffer[..end]).context("cannot read the node's response")?;
+            lines.lines().try_for_each(&mut *on_line)?;
+            buffer.drain(..=end);
         }
         Ok(())
     }
 
-    fn url_of<T>(&self, question: &Get<T>) -> anyhow::Result<Url> {
-        let mut url = url(SERVER, question)?;
-        url.set_path(&self.coin.path(question.path()));
+    fn url_for<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Url> {
+        let mut url = url(SERVER, endpoint)?;
+        url.set_path(&self.coin.path(endpoint.path()));
         Ok(url)
     }
 
-    async fn answer(&self, request: RequestBuilder) -> Result<Value, Missing> {
-        let answer = self.send(request).await?;
-        answer.json().await.map_err(|error| self.missing(error))
+    async fn response(&self, request: RequestBuilder) -> Result<Value, AdminClientError> {
+        let response = self.send(request).await?;
+        response.json().await.map_err(|error| self.classify_error(error))
     }
 
     /// Sends a request and returns the response with its body unread. An error status becomes an
     /// error.
-    async fn send(&self, request: RequestBuilder) -> Result<Response, Missing> {
+    async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
         let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
-        let answer = request.send().await.map_err(|error| self.missing(error))?;
-        if answer.status().is_success() {
-            return Ok(answer);
+        let response = request.send().await.map_err(|error| self.classify_error(error))?;
+        if response.status().is_success() {
+            return Ok(response);
         }
-        let problem: ProblemBody = answer.json().await.map_err(|error| self.missing(error))?;
-        Err(Missing::Refused {
+        let problem: ProblemBody =
+            response.json().await.map_err(|error| self.classify_error(error))?;
+        Err(AdminClientError::Rejected {
             status: problem.status,
             title: problem.title,
             detail: self.coin.qualify_commands(&problem.detail),
@@ -305,56 +310,62 @@ impl AdminClient {
         }
     }
 
-    fn missing(&self, error: reqwest::Error) -> Missing {
+    fn classify_error(&self, error: reqwest::Error) -> AdminClientError {
         let socket = self.socket.clone();
         match connect_failure(&error) {
             Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => {
-                Missing::NotRunning { advice: self.advice(), socket }
+                AdminClientError::NotRunning { advice: self.advice(), socket }
             }
-            Some(ErrorKind::PermissionDenied) => Missing::NotAllowed(socket),
-            _ => Missing::NoAnswer { socket, source: error },
+            Some(ErrorKind::PermissionDenied) => AdminClientError::PermissionDenied(socket),
+            _ => AdminClientError::NoResponse { socket, source: error },
         }
     }
 }
 
-fn meaning<T: DeserializeOwned>(path: &str, answer: Value) -> Result<T, Missing> {
-    serde_json::from_value(answer)
-        .map_err(|source| Missing::Unreadable { path: path.to_owned(), source })
+fn parse_response<T: DeserializeOwned>(path: &str, response: Value) -> Result<T, AdminClientError> {
+    serde_json::from_value(response)
+        .map_err(|source| AdminClientError::InvalidResponse { path: path.to_owned(), source })
 }
 
 /// Returns whether a request failed because the node is not running.
 pub(crate) fn is_not_running(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref::<Missing>(), Some(Missing::NotRunning { .. }))
+    matches!(error.downcast_ref::<AdminClientError>(), Some(AdminClientError::NotRunning { .. }))
 }
 
 /// Returns whether the node could not reach a leader or is busy.
 pub(crate) fn is_transient(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref::<Missing>(), Some(Missing::Refused { status: 503 | 504, .. }))
+    matches!(
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::Rejected { status: 503 | 504, .. })
+    )
 }
 
 /// Returns whether a response was received but could not be parsed.
-pub(crate) fn is_unreadable(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref::<Missing>(), Some(Missing::Unreadable { .. }))
+pub(crate) fn is_invalid_response(error: &anyhow::Error) -> bool {
+    matches!(
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::InvalidResponse { .. })
+    )
 }
 
 /// Builds the URL of a GET request to `server`, including its query parameters.
-pub(crate) fn url<T>(server: &str, question: &Get<T>) -> anyhow::Result<Url> {
-    let mut url = Url::parse(&format!("{server}{}", question.path()))
-        .with_context(|| format!("invalid URL {server}{}", question.path()))?;
-    if !question.parameters().is_empty() {
-        url.query_pairs_mut().extend_pairs(question.parameters());
+pub(crate) fn url<T>(server: &str, endpoint: &Get<T>) -> anyhow::Result<Url> {
+    let mut url = Url::parse(&format!("{server}{}", endpoint.path()))
+        .with_context(|| format!("invalid URL {server}{}", endpoint.path()))?;
+    if !endpoint.parameters().is_empty() {
+        url.query_pairs_mut().extend_pairs(endpoint.parameters());
     }
     Ok(url)
 }
 
 /// Percent-encodes user input as a single path segment.
-pub(crate) fn part_of_path(typed: &str) -> String {
+pub(crate) fn encode_path_segment(input: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     let escaped = |byte: u8| match is_plain(byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),
     };
-    typed.trim().bytes().map(escaped).collect()
+    input.trim().bytes().map(escaped).collect()
 }
 
 /// Returns the underlying I/O error kind of a connection failure.
@@ -379,23 +390,23 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::words::chain_of;
+    use crate::formatting::error_chain;
 
     #[test]
-    fn an_answer_that_cannot_be_read_says_what_was_asked_and_what_is_wrong() {
-        let answer = json!({"index": 7, "ledger_time_ms": 1, "digest": "ab"});
-        let read = meaning::<At<Verified>>(paths::VERIFY.path(), answer);
+    fn parse_error_names_path_and_cause() {
+        let response = json!({"index": 7, "ledger_time_ms": 1, "digest": "ab"});
+        let read = parse_response::<At<Verified>>(paths::VERIFY.path(), response);
         assert_eq!(
-            chain_of(&read.unwrap_err().into()),
+            error_chain(&read.unwrap_err().into()),
             "cannot parse the response from /admin/v1/ledger/verify (check that the node runs the \
              same version as this binary): missing field `violations`"
         );
     }
 
     #[test]
-    fn what_was_typed_stays_one_part_of_a_path() {
-        let question = paths::TOKENS.of(&part_of_path(" xel:a/../b?c "));
-        let url = url(SERVER, &question.with("limit", 1)).unwrap();
+    fn user_input_stays_one_path_segment() {
+        let endpoint = paths::TOKENS.with_segment(&encode_path_segment(" xel:a/../b?c "));
+        let url = url(SERVER, &endpoint.with("limit", 1)).unwrap();
         assert_eq!(url.path(), "/admin/v1/tokens/xel:a%2F%2E%2E%2Fb%3Fc");
         assert_eq!(url.query(), Some("limit=1"));
         assert_eq!(url.as_str().matches('?').count(), 1);

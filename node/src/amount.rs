@@ -1,14 +1,14 @@
 //! Parses amounts entered by the user.
 
-use raftpool_api::typed::{NumberError, TypedNumber, number, trimmed};
+use raftpool_api::input::{NumberError, ParsedNumber, number, trimmed};
 use raftpool_ledger::coin::Currency;
 
 /// A whole number of atomic units, or a number of coins with a symbol. Conversion is deferred
 /// because the command line is parsed before the coin is known.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TypedAmount {
+pub(crate) struct AmountInput {
     text: String,
-    number: TypedNumber,
+    number: ParsedNumber,
     symbol: Option<String>,
 }
 
@@ -19,13 +19,13 @@ pub(crate) enum AmountError {
     Number(#[from] NumberError),
     /// The input and a description of the problem.
     #[error("invalid amount `{0}`: {1}")]
-    NoAmount(String, String),
+    Invalid(String, String),
 }
 
-impl TypedAmount {
+impl AmountInput {
     /// Parses an amount. Fails if it is not valid in any currency.
-    pub(crate) fn parse(typed: &str) -> Result<Self, AmountError> {
-        let text = trimmed(typed);
+    pub(crate) fn parse(input: &str) -> Result<Self, AmountError> {
+        let text = trimmed(input);
         let (digits, symbol) = match text.find(|character: char| character.is_ascii_alphabetic()) {
             Some(start) if start > 0 => (&text[..start], Some(text[start..].to_owned())),
             _ => (text, None),
@@ -43,7 +43,7 @@ impl TypedAmount {
     /// Returns the amount in atomic units of `currency`. Fails if it has another symbol, has too
     /// many decimals or is too large.
     pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
-        let TypedNumber { whole, fraction } = &self.number;
+        let ParsedNumber { whole, fraction } = &self.number;
         let (expected, decimals) = (currency.symbol(), currency.decimals() as usize);
         let digits = match &self.symbol {
             None => whole.clone(),
@@ -61,7 +61,7 @@ impl TypedAmount {
     }
 
     fn invalid(&self, problem: &str) -> AmountError {
-        AmountError::NoAmount(self.text.clone(), problem.to_owned())
+        AmountError::Invalid(self.text.clone(), problem.to_owned())
     }
 }
 
@@ -74,14 +74,14 @@ mod tests {
     const XEL: Currency = CoinParams::DEFAULT.currency;
     const XMR: Currency = Currency::new("XMR", 12).expect("a valid symbol");
 
-    fn read(typed: &str, currency: Currency) -> Result<u64, String> {
-        let atomic = TypedAmount::parse(typed).and_then(|amount| amount.atomic(currency));
+    fn read(input: &str, currency: Currency) -> Result<u64, String> {
+        let atomic = AmountInput::parse(input).and_then(|amount| amount.atomic(currency));
         atomic.map_err(|error| error.to_string())
     }
 
     #[test]
-    fn amounts_are_atomic_units_or_have_the_symbol_of_their_coin() {
-        for (typed, currency, expected) in [
+    fn parses_atomic_units_and_amounts_with_symbol() {
+        for (input, currency, expected) in [
             ("150000000", XEL, 150_000_000),
             (" 150,000,000 ", XMR, 150_000_000),
             ("1.5 XEL", XEL, 150_000_000),
@@ -91,13 +91,13 @@ mod tests {
             ("1.5 xmr", XMR, 1_500_000_000_000),
             ("0.000000000001XMR", XMR, 1),
         ] {
-            assert_eq!(read(typed, currency), Ok(expected), "{typed}");
+            assert_eq!(read(input, currency), Ok(expected), "{input}");
         }
     }
 
     #[test]
-    fn an_invalid_amount_is_rejected_with_the_cause() {
-        for (typed, currency, expected) in [
+    fn invalid_amount_is_rejected_with_cause() {
+        for (input, currency, expected) in [
             ("1.5", XEL, "an amount with its unit"),
             ("1,000 XEL", XEL, "write 1000 or 1.0"),
             ("1,000", XEL, "write 1000 or 1.0"),
@@ -111,8 +111,8 @@ mod tests {
             ("XEL", XEL, "invalid number"),
             ("-1", XEL, "invalid number"),
         ] {
-            let error = read(typed, currency).unwrap_err();
-            assert!(error.contains(expected), "{typed}: {error}");
+            let error = read(input, currency).unwrap_err();
+            assert!(error.contains(expected), "{input}: {error}");
         }
     }
 }

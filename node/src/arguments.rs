@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use raftpool_api::typed::{invisible_in, trimmed, without_blanks};
+use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
 use raftpool_devnet::Dialect;
 use raftpool_pow::Algorithm;
 
 /// Which node to ask, and how to show the answer.
 #[derive(Debug, Args)]
-pub(crate) struct LookArgs {
+pub(crate) struct QueryArgs {
     /// Configuration file of the node
     pub(crate) config: PathBuf,
     /// Output format
@@ -66,8 +66,9 @@ impl From<AlgorithmName> for Algorithm {
 }
 
 /// Returns the reason to store: the operator's, or a note that none was given.
-pub(crate) fn reason(given: Option<&str>, action: &str) -> String {
-    given.map_or_else(|| format!("{action} from the command line; no reason given"), str::to_owned)
+pub(crate) fn reason(supplied: Option<&str>, action: &str) -> String {
+    supplied
+        .map_or_else(|| format!("{action} from the command line; no reason given"), str::to_owned)
 }
 
 /// Returns a parser for stratum dialects that lists them in the help.
@@ -77,22 +78,22 @@ pub(crate) fn dialect() -> impl TypedValueParser<Value = Dialect> {
 }
 
 /// Parses a miner's address or an IP address, removing whitespace.
-pub(crate) fn address(typed: &str) -> Result<String, String> {
-    some(without_blanks(typed))
+pub(crate) fn address(input: &str) -> Result<String, String> {
+    non_empty(without_whitespace(input))
 }
 
 /// Parses a name, rejecting invisible characters.
-pub(crate) fn name(typed: &str) -> Result<String, String> {
-    let name = trimmed(typed);
-    match invisible_in(name) {
+pub(crate) fn name(input: &str) -> Result<String, String> {
+    let name = trimmed(input);
+    match first_invisible(name) {
         Some(character) => {
             Err(format!("the name contains an invisible character ({character}); type it again"))
         }
-        None => some(name.to_owned()),
+        None => non_empty(name.to_owned()),
     }
 }
 
-fn some(text: String) -> Result<String, String> {
+fn non_empty(text: String) -> Result<String, String> {
     match text.is_empty() {
         true => Err("the value must not be empty".into()),
         false => Ok(text),
@@ -104,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_came_along_unseen_does_not_count_or_has_a_name() {
+    fn invisible_characters_are_stripped_or_reported() {
         assert_eq!(address("\u{feff}xel:ab\n cd\u{a0}").as_deref(), Ok("xel:abcd"));
         assert_eq!(name(" rig 1 ").as_deref(), Ok("rig 1"));
         assert!(name("rig\u{200b}1").unwrap_err().contains("U+200B"));

@@ -37,14 +37,14 @@ pub(crate) fn attachments(config: &Config) -> Vec<Attachment> {
 }
 
 /// Returns the files of pruned segments that are missing or corrupt in a backup with these `files`.
-pub(crate) fn lacking_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
-    let is_lacking = |wanted: &&ArchiveFile| {
+pub(crate) fn missing_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
+    let is_missing = |wanted: &&ArchiveFile| {
         let (name, hash) =
             (format!("{ARCHIVE_ATTACHMENT}/{}", wanted.name), hex::encode(&wanted.hash));
         !files.iter().any(|it| it.name == name && it.blake3 == hash)
     };
     let wanted = segments.iter().flat_map(|segment| &segment.files);
-    Vec::from_iter(wanted.filter(is_lacking).map(|file| file.name.clone()))
+    Vec::from_iter(wanted.filter(is_missing).map(|file| file.name.clone()))
 }
 
 /// Loads `node`'s recent checks of remote files from its backup directory.
@@ -77,7 +77,7 @@ impl RemoteBackup {
         Ok(index.with_context(|| format!("invalid index {storage}/{key}")))
     }
 
-    fn of_index(object: &Object) -> Option<Self> {
+    fn from_index_object(object: &Object) -> Option<Self> {
         let rest = object.key.strip_prefix("backups/")?.strip_suffix(".json")?;
         let (owner, name) = rest.split_once('/')?;
         let (owner, name) = (owner.to_owned(), name.to_owned());
@@ -119,7 +119,7 @@ impl Index {
 }
 
 /// Returns the key that identifies one version of a listed object in [`Checks`].
-fn subject_of(storage: &Storage, object: &Object) -> String {
+fn check_key(storage: &Storage, object: &Object) -> String {
     let Object { key, size_bytes, version } = object;
     format!("{storage}/{key} {size_bytes} {version}")
 }

@@ -83,14 +83,14 @@ pub(crate) struct ChainTime {
 }
 
 /// Returns the time on which more than half of the voters, and at least two, agree.
-pub(crate) fn majority(readings_ms: &[u64], voters: usize) -> Option<u64> {
+pub(crate) fn majority_time(readings_ms: &[u64], voters: usize) -> Option<u64> {
     let support = |time_ms: u64| readings_ms.iter().filter(|it| agree(**it, time_ms)).count();
     let mut readings = readings_ms.iter().copied();
     readings.find(|time_ms| support(*time_ms) > (voters / 2).max(1))
 }
 
 /// Returns the time confirmed by the chain or the majority, if any.
-pub(crate) fn confirmed(
+pub(crate) fn confirmed_time(
     trusted_ms: u64,
     wall_ms: u64,
     chain: Option<ChainTime>,
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_jump_is_ignored_until_it_is_confirmed_and_a_small_step_is_not() {
+    fn jump_needs_confirmation_but_small_step_does_not() {
         let guard = ClockGuard::new(NOW - 1_000, NOW);
         assert_eq!(guard.now_ms(NOW + 30_000), NOW + 30_000);
         for wall_ms in [NOW + YEAR, NOW - YEAR, 0] {
@@ -137,21 +137,21 @@ mod tests {
     }
 
     #[test]
-    fn a_start_far_from_the_ledgers_time_goes_on_from_the_ledger() {
+    fn startup_far_from_ledger_time_uses_ledger_time() {
         assert!(agree(ClockGuard::new(NOW, NOW + YEAR).now_ms(NOW + YEAR), NOW));
         assert_eq!(ClockGuard::new(0, NOW).now_ms(NOW), NOW);
     }
 
     #[test]
-    fn a_majority_is_of_two_clocks_at_least() {
-        assert_eq!(majority(&[NOW], 1), None);
-        assert_eq!(majority(&[NOW + YEAR, NOW], 3), None);
-        assert_eq!(majority(&[NOW + YEAR, NOW, NOW + 5], 3), Some(NOW));
-        assert_eq!(majority(&[NOW, NOW], 5), None);
+    fn majority_requires_at_least_two_clocks() {
+        assert_eq!(majority_time(&[NOW], 1), None);
+        assert_eq!(majority_time(&[NOW + YEAR, NOW], 3), None);
+        assert_eq!(majority_time(&[NOW + YEAR, NOW, NOW + 5], 3), Some(NOW));
+        assert_eq!(majority_time(&[NOW, NOW], 5), None);
     }
 
     #[test]
-    fn witnesses_confirm_real_downtime_and_no_wrong_clock() {
+    fn real_downtime_is_confirmed_but_wrong_clock_is_not() {
         let wrong = NOW + YEAR;
         let own_block = chain_at(NOW).map(|chain| ChainTime { top_ms: wrong, ..chain });
         let cases = [
@@ -171,8 +171,8 @@ mod tests {
             ("corrected by 90 s", (NOW - 90_000, NOW, chain_at(NOW), None), Some(NOW)),
             ("off by 90 s", (NOW, NOW + 90_000, chain_at(NOW), None), Some(NOW)),
         ];
-        for (case, (trusted, wall, chain, majority), wanted) in cases {
-            assert_eq!(confirmed(trusted, wall, chain, majority), wanted, "{case}");
+        for (case, (trusted, wall, chain, majority_time), expected) in cases {
+            assert_eq!(confirmed_time(trusted, wall, chain, majority_time), expected, "{case}");
         }
     }
 }

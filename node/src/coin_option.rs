@@ -1,7 +1,7 @@
 //! Resolves the `--coin` option to one of a pool's coins.
 
 use anyhow::{Context, bail};
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use crate::pool_coin::PoolCoin;
 
@@ -34,14 +34,14 @@ impl Access {
 
 impl CoinOption {
     /// Uses the option's value, falling back to the environment variable if it is not empty.
-    pub(crate) fn or_environment(given: Option<&str>) -> Self {
+    pub(crate) fn or_environment(flag: Option<&str>) -> Self {
         let variable = std::env::var_os(VARIABLE).unwrap_or_default();
-        Self::new(given, &variable.to_string_lossy())
+        Self::new(flag, &variable.to_string_lossy())
     }
 
-    fn new(given: Option<&str>, variable: &str) -> Self {
+    fn new(flag: Option<&str>, variable: &str) -> Self {
         let variable = Some(trimmed(variable)).filter(|value| !value.is_empty());
-        Self(given.map(trimmed).or(variable).map(str::to_owned))
+        Self(flag.map(trimmed).or(variable).map(str::to_owned))
     }
 
     /// Returns whether this selects the default coin in every pool.
@@ -54,20 +54,20 @@ impl CoinOption {
     pub(crate) fn select(&self, coins: &[PoolCoin], access: Access) -> anyhow::Result<PoolCoin> {
         let names: Vec<&str> = coins.iter().map(|coin| coin.name.as_str()).collect();
         let names = names.join(", ");
-        let Some(typed) = self.0.as_deref() else {
+        let Some(input) = self.0.as_deref() else {
             if access == Access::Financial && coins.len() > 1 {
                 bail!("this command requires --coin because the pool has several coins: {names}");
             }
             let default = coins.iter().find(|coin| coin.is_default);
             return Ok(default.cloned().unwrap_or_default());
         };
-        let has_name = |coin: &&PoolCoin| coin.name.eq_ignore_ascii_case(typed);
-        let has_symbol = |coin: &&PoolCoin| coin.currency.symbol().eq_ignore_ascii_case(typed);
+        let has_name = |coin: &&PoolCoin| coin.name.eq_ignore_ascii_case(input);
+        let has_symbol = |coin: &&PoolCoin| coin.currency.symbol().eq_ignore_ascii_case(input);
         let found = coins.iter().find(has_name);
         let found = found.or_else(|| coins.iter().find(has_symbol));
         found.cloned().with_context(|| {
-            let typed = typed.escape_debug();
-            format!("unknown coin `{typed}` in --coin or {VARIABLE}: the pool has {names}")
+            let input = input.escape_debug();
+            format!("unknown coin `{input}` in --coin or {VARIABLE}: the pool has {names}")
         })
     }
 }
@@ -83,20 +83,20 @@ mod tests {
     }
 
     #[test]
-    fn a_coin_is_selected_by_name_or_symbol_in_any_case() {
-        for (given, variable, name) in [
+    fn coin_is_selected_by_name_or_symbol_ignoring_case() {
+        for (flag, variable, name) in [
             (Some("Monero"), "", "monero"),
             (Some(" xmr "), "", "monero"),
             (Some("XEL"), "monero", "xelis"),
             (None, "XMR", "monero"),
         ] {
-            let option = CoinOption::new(given, variable);
+            let option = CoinOption::new(flag, variable);
             assert_eq!(select(&option, 2, Access::Financial).as_deref(), Ok(name));
         }
     }
 
     #[test]
-    fn a_financial_command_has_no_default_among_several_coins() {
+    fn financial_command_has_no_default_with_several_coins() {
         let none = CoinOption::new(None, " ");
         assert_eq!(select(&none, 2, Access::Ordinary).as_deref(), Ok("xelis"));
         assert_eq!(select(&none, 1, Access::Financial).as_deref(), Ok("xelis"));
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_coin_never_falls_back_to_the_default() {
+    fn unknown_coin_never_falls_back_to_default() {
         let option = CoinOption::new(Some("monero"), "");
         assert!(!option.is_default(Access::Ordinary));
         let error = select(&option, 1, Access::Ordinary).unwrap_err();

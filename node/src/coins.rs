@@ -13,7 +13,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use prometheus::Registry;
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::{Condition, TemplateFacts};
+use raftpool_api::{Condition, TemplateInfo};
 use raftpool_coin::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
@@ -29,10 +29,10 @@ use crate::doctor::Finding;
 use monero::Monero;
 use xelis::Xelis;
 
-pub(crate) use confirmation::confirm;
-pub use peers::{AskPeers, CoinPeers};
+pub(crate) use confirmation::confirm_identity;
+pub use peers::{CoinPeers, PeerRpc};
 // Only the default coin serves as a time source and accepts miners on the API's listener.
-pub(crate) use xelis::{ChainClock, GetworkDoor, getwork_router};
+pub(crate) use xelis::{ChainClock, GetworkAcceptor, getwork_router};
 
 static BUILT_IN: LazyLock<Vec<Box<dyn CoinKind>>> = LazyLock::new(built_in_coins);
 static SIMULATED: OnceLock<Xelis> = OnceLock::new();
@@ -128,26 +128,26 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
 
     /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
-    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
+    fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
 
     /// Starts following the chain, without waiting for a daemon. A node without the coin's section
     /// has no daemon URLs and no wallet, and relies on its peers.
-    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>>;
+    fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
 }
 
 /// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.
 pub trait Chain: Send + Sync + 'static {
     /// Starts the mining server. May be called again after a failure.
-    fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
+    fn start_mining(&self, deps: MiningDeps) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
 
     /// Starts the payout service. Fails if its configuration is invalid.
-    fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService>;
+    fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService>;
 
     /// Returns the cached state of this node's own daemons.
     fn daemons(&self) -> Vec<Daemon>;
 
     /// Returns the latest cached block template.
-    fn template(&self) -> Option<TemplateFacts>;
+    fn template(&self) -> Option<TemplateInfo>;
 
     /// Returns additional readiness conditions from cached state, such as a running hasher. While
     /// any condition other than a hint is unmet, the node reports that it does not serve this
@@ -200,7 +200,7 @@ pub struct ChainConstants {
 }
 
 /// The arguments of [`CoinKind::connect`].
-pub struct ChainParts {
+pub struct ChainDeps {
     /// The coin's configuration, with its secrets.
     pub config: CoinConfig,
     /// The coin's parameters in the ledger.
@@ -212,7 +212,7 @@ pub struct ChainParts {
 }
 
 /// The arguments of [`Chain::start_mining`].
-pub struct MiningParts {
+pub struct MiningDeps {
     /// The coin's `[stratum]` section.
     pub config: StratumConfig,
     /// The identity of this process.
@@ -223,7 +223,7 @@ pub struct MiningParts {
 }
 
 /// The arguments of [`Chain::start_payouts`].
-pub struct PayingParts {
+pub struct PayoutStartDeps {
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
     pub registry: Registry,

@@ -25,7 +25,7 @@ mod loadgen;
 mod man;
 mod miner;
 mod node;
-mod notice;
+mod notification;
 mod payout;
 mod pool;
 mod pow;
@@ -42,16 +42,16 @@ use clap::{Parser, Subcommand};
 use crate::coin_option::CoinOption;
 use crate::config::{ConfigError, InitError};
 use crate::embedded::{self, Embedded};
-use crate::node::{FoundingError, Interference};
+use crate::formatting::error_chain;
+use crate::node::{BootstrapError, TestHooks};
 use crate::output;
 use crate::owner::NotOwner;
-use crate::words::chain_of;
 
 /// Exit code for an invalid configuration or command line (`EX_USAGE` in sysexits).
 const EXIT_USAGE: u8 = 64;
 
 /// Returns the faults to inject into a starting node. Called after logging is initialized.
-pub type Interfere = fn() -> anyhow::Result<Interference>;
+pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 
 /// A highly available mining pool for XELIS and other coins.
 ///
@@ -100,7 +100,7 @@ enum Command {
     #[command(subcommand)]
     Account(account::AccountCommand),
     #[command(subcommand, alias = "notice")]
-    Notification(notice::NoticeCommand),
+    Notification(notification::NotificationCommand),
     #[command(subcommand)]
     Ban(ban::BanCommand),
     #[command(subcommand)]
@@ -125,7 +125,7 @@ enum Command {
 
 impl Command {
     /// Returns whether `--coin` applies to this command.
-    fn is_about_one_coin(&self) -> bool {
+    fn is_coin_scoped(&self) -> bool {
         match self {
             Self::Payout(_)
             | Self::Gateway(_)
@@ -137,36 +137,36 @@ impl Command {
             | Self::Block(_)
             | Self::Import(_)
             | Self::Ledger(ledger::LedgerCommand::Export(_)) => true,
-            Self::Miner(command) => command.is_about_pool(),
+            Self::Miner(command) => command.is_admin_command(),
             _ => false,
         }
     }
 }
 
 /// Runs the command given on the command line, and prints any error.
-pub fn main(embedded: Embedded, interfere: Interfere) -> ExitCode {
+pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
     embedded::install(embedded);
-    let words = help::in_front(std::env::args_os().collect());
-    let done = execute(&Cli::parse_from(words), interfere);
+    let args = help::move_help_first(std::env::args_os().collect());
+    let result = execute(&Cli::parse_from(args), load_hooks);
     let printed = output::finish().context("cannot write to standard output");
-    match done.and_then(|code| printed.map(|()| code)) {
+    match result.and_then(|code| printed.map(|()| code)) {
         Ok(code) => code,
         Err(error) => {
-            eprintln!("raftpool: {}", chain_of(&error));
+            eprintln!("raftpool: {}", error_chain(&error));
             exit_code(&error)
         }
     }
 }
 
-fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
+fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
     // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
     ensure!(
-        cli.coin.is_none() || cli.command.is_about_one_coin(),
+        cli.coin.is_none() || cli.command.is_coin_scoped(),
         "--coin does not apply to this command; see `raftpool help coins`"
     );
     let option = &CoinOption::or_environment(cli.coin.as_deref());
     match &cli.command {
-        Command::Run(args) => run::execute(args, interfere),
+        Command::Run(args) => run::execute(args, load_hooks),
         Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
         Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
         Command::Loadgen(args) => loadgen::execute(args),
@@ -181,7 +181,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
         Command::Branding(args) => runtime()?.block_on(branding::execute(args, option)),
         Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
         Command::Account(args) => runtime()?.block_on(account::execute(args)),
-        Command::Notification(args) => runtime()?.block_on(notice::execute(args)),
+        Command::Notification(args) => runtime()?.block_on(notification::execute(args)),
         Command::Ban(args) => runtime()?.block_on(ban::execute(args, option)),
         Command::Block(args) => runtime()?.block_on(block::execute(args, option)),
         Command::Backup(args) => runtime()?.block_on(backup::execute(args)),
@@ -202,7 +202,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
 fn exit_code(error: &anyhow::Error) -> ExitCode {
     let is_usage = error.is::<ConfigError>()
         || error.is::<InitError>()
-        || error.is::<FoundingError>()
+        || error.is::<BootstrapError>()
         || error.is::<NotOwner>();
     if is_usage {
         return ExitCode::from(EXIT_USAGE);
@@ -224,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_sound_and_its_main_commands_are_explained() {
+    fn cli_is_valid_and_main_commands_have_long_help() {
         Cli::command().debug_assert();
         for name in [
             "run", "demo", "miner", "loadgen", "devnet", "cluster", "payout", "pool", "ban",
@@ -240,10 +240,10 @@ mod tests {
     }
 
     #[test]
-    fn every_old_spelling_parses_to_the_same_command_as_the_new_one() {
+    fn legacy_aliases_parse_to_the_same_commands() {
         let parse = |line: &str| {
-            let words = std::iter::once("raftpool").chain(line.split(' '));
-            let parsed = Cli::try_parse_from(words);
+            let args = std::iter::once("raftpool").chain(line.split(' '));
+            let parsed = Cli::try_parse_from(args);
             format!("{:?}", parsed.unwrap_or_else(|error| panic!("{line}: {error}")))
         };
         for (old, new, arguments) in [
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_line_of_the_recovery_pages_is_one_that_the_program_takes() {
+    fn recovery_runbook_commands_parse() {
         let pages = [
             include_str!("../../ops/runbooks/recovery/RestoreFromBackup.md"),
             include_str!("../../ops/runbooks/recovery/LostQuorum.md"),
@@ -271,14 +271,14 @@ mod tests {
         assert!(lines.len() > 15, "only {lines:?}");
         for line in lines {
             // `NODE` must be a number. Every other placeholder parses as arbitrary text.
-            let words = line.replace("NODE", "4");
-            let parsed = Cli::try_parse_from(words.split(' '));
+            let args = line.replace("NODE", "4");
+            let parsed = Cli::try_parse_from(args.split(' '));
             assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
         }
     }
 
     #[test]
-    fn the_coin_is_accepted_anywhere_and_applies_only_to_commands_about_one_coin() {
+    fn coin_option_is_global_but_applies_only_to_coin_commands() {
         for (line, applies) in [
             ("raftpool --coin xmr payout status c", true),
             ("raftpool payout --coin xmr status c", true),
@@ -290,7 +290,7 @@ mod tests {
         ] {
             let cli = Cli::try_parse_from(line.split(' ')).unwrap();
             assert_eq!(cli.coin.as_deref(), Some("xmr"), "{line}");
-            assert_eq!(cli.command.is_about_one_coin(), applies, "{line}");
+            assert_eq!(cli.command.is_coin_scoped(), applies, "{line}");
         }
     }
 }

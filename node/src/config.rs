@@ -11,20 +11,20 @@ mod aliases;
 mod api;
 mod archive;
 mod backup;
+pub(crate) mod certificate_check;
 mod cluster;
 mod coin_defaults;
 mod coins;
 mod dns;
 mod document;
 mod environment;
-pub(crate) mod faults;
 mod forms;
 mod gateways;
 mod health;
 mod init;
 mod listening;
 mod location;
-mod notices;
+mod notifications;
 mod paths;
 mod price;
 mod public;
@@ -42,12 +42,12 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_chain::{Address, AddressError};
 
 use crate::system::now_ms;
-use document::Mistake;
-use faults::Fault;
+use certificate_check::CertificateProblem;
+use document::ParseError;
 use text::Decoded;
 
 pub use accounts::{AccountsSection, PanelSection};
@@ -60,12 +60,12 @@ pub use cluster::{ClusterSection, StorageSection};
 pub use coins::{CoinConfig, CoinPoolSection, CoinSections};
 pub use dns::DnsSection;
 pub use environment::environment;
-pub(crate) use forms::word;
+pub(crate) use forms::case_insensitive;
 pub use gateways::GatewaysSection;
 pub use health::HealthSection;
 pub use init::{InitError, Membership, NewNode, NewWallet};
 pub use location::LocationSection;
-pub use notices::NoticesSection;
+pub use notifications::NoticesSection;
 pub use price::{PriceSection, PriceSource};
 pub use public::PublicSection;
 pub use reference::{example, reference};
@@ -110,10 +110,7 @@ pub enum ConfigError {
     },
     /// An environment variable does not match a key, or has an invalid value.
     #[error("environment variable {variable}: {message}")]
-    Environment {
-        variable: String,
-        message: String,
-    },
+    Environment { variable: String, message: String },
     /// A value is out of range or conflicts with another one.
     #[error("{key}: {problem}")]
     Value {
@@ -170,7 +167,7 @@ impl Config {
     }
 
     /// Reads a configuration file as text, detecting its encoding.
-    pub fn text_of(path: &Path) -> std::io::Result<String> {
+    pub fn read_text(path: &Path) -> std::io::Result<String> {
         Ok(text::decode(&std::fs::read(path)?).text)
     }
 
@@ -191,9 +188,9 @@ impl Config {
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
         let overrides = environment::overrides(environment);
-        let raw = document::read(text, &overrides).map_err(|mistake| match mistake {
-            Mistake::InFile(message) => ConfigError::Parse { path: path.into(), message },
-            Mistake::InVariable { variable, message } => {
+        let raw = document::read(text, &overrides).map_err(|error| match error {
+            ParseError::InFile(message) => ConfigError::Parse { path: path.into(), message },
+            ParseError::InVariable { variable, message } => {
                 ConfigError::Environment { variable, message }
             }
         })?;
@@ -203,9 +200,9 @@ impl Config {
                 ConfigError::PoolAddress(problem) => ("pool.address", problem.to_string()),
                 _ => return error,
             };
-            match overrides.iter().find(|one| one.is_of(key)) {
-                Some(one) => ConfigError::Environment {
-                    variable: one.variable.clone(),
+            match overrides.iter().find(|entry| entry.sets_key(key)) {
+                Some(entry) => ConfigError::Environment {
+                    variable: entry.variable.clone(),
                     message: format!("{key}: {problem}"),
                 },
                 None => error,
@@ -219,9 +216,9 @@ impl Config {
     }
 
     fn check(path: &Path, mut raw: RawConfig) -> Result<Self, ConfigError> {
-        let typed = trimmed(&raw.pool.address);
+        let input = trimmed(&raw.pool.address);
         let pool_address =
-            Address::parse(typed, raw.pool.network).map_err(ConfigError::PoolAddress)?;
+            Address::parse(input, raw.pool.network).map_err(ConfigError::PoolAddress)?;
         raw.pool.address = pool_address.to_string();
         raw.normalize_coins()?;
         raw.check()?;
@@ -230,27 +227,27 @@ impl Config {
     }
 
     /// Returns warnings about values that are valid but probably unintended.
-    pub fn doubts(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<String> {
         let dns = self.raw.dns.iter();
         let servers = dns.flat_map(|dns| &dns.name_servers);
         let addresses = servers.filter(|server| server.parse::<IpAddr>().is_ok());
-        let no_name = |server| {
+        let not_a_host_name = |server| {
             format!("dns.name_servers: {server} is an IP address; resolvers need a host name")
         };
-        let doubts = addresses.map(no_name);
-        doubts
-            .chain(self.coins().iter().filter_map(Self::doubt_about_password))
+        let warnings = addresses.map(not_a_host_name);
+        warnings
+            .chain(self.coins().iter().filter_map(Self::password_warning))
             .chain((self.coins().iter()).filter_map(CoinConfig::gateway_price_warning))
-            .chain(self.doubts_about_tls())
-            .chain(self.raw.doubts_about_accounts())
+            .chain(self.tls_warnings())
+            .chain(self.raw.account_warnings())
             .collect()
     }
 
-    fn doubt_about_password(coin: &CoinConfig) -> Option<String> {
+    fn password_warning(coin: &CoinConfig) -> Option<String> {
         let password = coin.wallet_password.as_deref()?;
         let file = coin.sections.wallet.as_ref()?.password_file.as_ref()?;
         let (key, file) = (coin.key("wallet.password_file"), file.display());
-        let doubt = if password.is_empty() {
+        let warning = if password.is_empty() {
             "is empty, so the wallet will deny access and this node cannot send payouts"
         } else if trimmed(password) != password {
             "has leading or trailing whitespace or an invisible character, which is treated as \
@@ -258,10 +255,10 @@ impl Config {
         } else {
             return None;
         };
-        Some(format!("{key}: {file} {doubt}"))
+        Some(format!("{key}: {file} {warning}"))
     }
 
-    fn doubts_about_tls(&self) -> Vec<String> {
+    fn tls_warnings(&self) -> Vec<String> {
         let Some(tls) = &self.raw.api.tls else {
             return Vec::new();
         };
@@ -270,9 +267,10 @@ impl Config {
         if tls.acme.is_some() && !certificate.exists() {
             return Vec::new();
         }
-        let faults = faults::of(&certificate, &key, api_url, now_ms());
-        let in_words = |fault: Fault| format!("api.tls: {}; {}", fault.seen, fault.advice);
-        faults.into_iter().map(in_words).collect()
+        let faults = certificate_check::check(&certificate, &key, api_url, now_ms());
+        let describe =
+            |fault: CertificateProblem| format!("api.tls: {}; {}", fault.description, fault.advice);
+        faults.into_iter().map(describe).collect()
     }
 
     fn with_secrets(mut self) -> Result<Self, ConfigError> {

@@ -30,10 +30,10 @@ pub(crate) struct Space {
 
 impl Space {
     pub(crate) fn of(directory: &Path) -> io::Result<Self> {
-        let found = statvfs(directory)?;
+        let stats = statvfs(directory)?;
         Ok(Self {
-            free_bytes: found.f_bavail.saturating_mul(found.f_frsize),
-            size_bytes: found.f_blocks.saturating_mul(found.f_frsize),
+            free_bytes: stats.f_bavail.saturating_mul(stats.f_frsize),
+            size_bytes: stats.f_blocks.saturating_mul(stats.f_frsize),
         })
     }
 
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_warning_comes_earlier_for_a_larger_ledger_and_later_on_a_small_disk() {
+    fn thresholds_scale_with_ledger_and_disk_size() {
         let level = |free: u64, size: u64, databases: u64| {
             let (free_bytes, size_bytes) = (free << 20, size << 20);
             let space = Space { free_bytes, size_bytes };

@@ -7,12 +7,12 @@
 
 mod answer;
 mod limit;
+mod members;
 mod metrics;
-mod roster;
 mod server;
 mod sockets;
 mod zone;
 
-pub(crate) use roster::{Host, Roster};
+pub(crate) use members::{Host, Members};
 pub(crate) use server::DnsServer;
 pub(crate) use zone::Zone;

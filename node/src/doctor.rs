@@ -17,7 +17,7 @@ use std::path::Path;
 use crate::admin_client::AdminClient;
 use crate::config::Config;
 
-pub(crate) use finding::{Finding, Severity, chain_of, listing};
+pub(crate) use finding::{Finding, Severity, error_chain, format_findings};
 
 /// Runs all checks and returns the findings, most severe first.
 ///
@@ -38,7 +38,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
     for coin in config.coins() {
-        for mut finding in coin.kind.examine(&coin).await {
+        for mut finding in coin.kind.diagnose(&coin).await {
             finding.subject = coin.key(&finding.subject);
             findings.push(finding);
         }

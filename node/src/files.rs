@@ -13,93 +13,93 @@ use tempfile::NamedTempFile;
 /// Mode of a file that only its owner can access.
 pub(crate) const PRIVATE: u32 = 0o600;
 /// Mode of a new file before the umask is applied.
-const OPEN: u32 = 0o666;
+const BASE_MODE: u32 = 0o666;
 
 /// The umask that the process started with.
-static GIVEN_UMASK: OnceLock<u32> = OnceLock::new();
+static ORIGINAL_UMASK: OnceLock<u32> = OnceLock::new();
 
 /// Restricts every file that this process and its libraries create from now on, such as the ledger
 /// and backups, to its owner. Files that the user explicitly requests, such as exports, still
 /// follow the original umask.
-pub(crate) fn keep_private() {
-    let given = umask(Mode::RWXG | Mode::RWXO);
+pub(crate) fn restrict_umask() {
+    let original = umask(Mode::RWXG | Mode::RWXO);
     // Only the first call sees the original umask.
-    let _ = GIVEN_UMASK.set(given.bits());
+    let _ = ORIGINAL_UMASK.set(original.bits());
 }
 
-fn usual_mode() -> u32 {
-    let given = *GIVEN_UMASK.get_or_init(|| {
-        let given = umask(Mode::empty());
-        umask(given);
-        given.bits()
+fn default_mode() -> u32 {
+    let original = *ORIGINAL_UMASK.get_or_init(|| {
+        let original = umask(Mode::empty());
+        umask(original);
+        original.bits()
     });
-    OPEN & !given
+    BASE_MODE & !original
 }
 
 /// A file that is created or replaced atomically by [`AtomicFile::finish`]. Dropping it earlier
 /// changes nothing.
-pub(crate) enum WholeFile {
+pub(crate) enum AtomicFile {
     /// A temporary file in the target's directory.
-    Beside { file: BufWriter<NamedTempFile>, place: PathBuf, may_replace: bool },
+    Staged { file: BufWriter<NamedTempFile>, target: PathBuf, may_replace: bool },
     /// A terminal, pipe or device, which cannot be replaced and is written directly.
-    Through(BufWriter<File>),
+    Direct(BufWriter<File>),
 }
 
-impl WholeFile {
+impl AtomicFile {
     /// Starts a file that may replace an existing one, preserving its mode and owner. Symlinks are
     /// followed, not replaced.
     pub(crate) fn replacing(path: &Path) -> io::Result<Self> {
-        let found = match fs::metadata(path) {
-            Ok(found) => found,
+        let metadata = match fs::metadata(path) {
+            Ok(metadata) => metadata,
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Self::beside(path.to_owned(), usual_mode(), true);
+                return Self::staged(path.to_owned(), default_mode(), true);
             }
             Err(error) => return Err(error),
         };
-        if !found.is_file() {
+        if !metadata.is_file() {
             let opened = OpenOptions::new().write(true).open(path)?;
-            return Ok(Self::Through(BufWriter::new(opened)));
+            return Ok(Self::Direct(BufWriter::new(opened)));
         }
-        let begun = Self::beside(fs::canonicalize(path)?, found.mode() & 0o777, true)?;
-        if let Self::Beside { file, .. } = &begun {
+        let pending = Self::staged(fs::canonicalize(path)?, metadata.mode() & 0o777, true)?;
+        if let Self::Staged { file, .. } = &pending {
             // Only root can change a file's owner, and only root needs to.
-            let _ = fchown(file.get_ref().as_file(), Some(found.uid()), Some(found.gid()));
+            let _ = fchown(file.get_ref().as_file(), Some(metadata.uid()), Some(metadata.gid()));
         }
-        Ok(begun)
+        Ok(pending)
     }
 
     /// Starts an owner-only file that may replace an existing one.
     pub(crate) fn private(path: &Path) -> io::Result<Self> {
-        Self::beside(path.to_owned(), PRIVATE, true)
+        Self::staged(path.to_owned(), PRIVATE, true)
     }
 
     /// Starts a new file. Both this call and [`AtomicFile::finish`] fail if `path` exists.
     pub(crate) fn new(path: &Path, mode: u32) -> io::Result<Self> {
         match fs::symlink_metadata(path) {
             Ok(_) => Err(ErrorKind::AlreadyExists.into()),
-            Err(_) => Self::beside(path.to_owned(), mode, false),
+            Err(_) => Self::staged(path.to_owned(), mode, false),
         }
     }
 
-    fn beside(place: PathBuf, mode: u32, may_replace: bool) -> io::Result<Self> {
+    fn staged(target: PathBuf, mode: u32, may_replace: bool) -> io::Result<Self> {
         let file =
-            tempfile::Builder::new().prefix(".raftpool-").tempfile_in(directory_of(&place))?;
+            tempfile::Builder::new().prefix(".raftpool-").tempfile_in(parent_directory(&target))?;
         file.as_file().set_permissions(Permissions::from_mode(mode))?;
-        Ok(Self::Beside { file: BufWriter::new(file), place, may_replace })
+        Ok(Self::Staged { file: BufWriter::new(file), target, may_replace })
     }
 
     /// Durably moves the file into place. The target is unchanged if the write or the rename fails.
     pub(crate) fn finish(self) -> io::Result<()> {
         match self {
-            Self::Through(mut file) => file.flush(),
-            Self::Beside { file, place, may_replace } => {
+            Self::Direct(mut file) => file.flush(),
+            Self::Staged { file, target, may_replace } => {
                 let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
                 file.as_file().sync_all()?;
                 match may_replace {
-                    true => file.persist(&place)?,
-                    false => file.persist_noclobber(&place)?,
+                    true => file.persist(&target)?,
+                    false => file.persist_noclobber(&target)?,
                 };
-                match File::open(directory_of(&place)) {
+                match File::open(parent_directory(&target)) {
                     Ok(directory) => directory.sync_all(),
                     // A directory can be writable without being readable.
                     Err(_) => Ok(()),
@@ -109,37 +109,37 @@ impl WholeFile {
     }
 }
 
-impl Write for WholeFile {
+impl Write for AtomicFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
-            Self::Beside { file, .. } => file.write(bytes),
-            Self::Through(file) => file.write(bytes),
+            Self::Staged { file, .. } => file.write(bytes),
+            Self::Direct(file) => file.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match self {
-            Self::Beside { file, .. } => file.flush(),
-            Self::Through(file) => file.flush(),
+            Self::Staged { file, .. } => file.flush(),
+            Self::Direct(file) => file.flush(),
         }
     }
 }
 
 /// Atomically creates or replaces `path` with `content`.
 pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
-    let mut file = WholeFile::replacing(path)?;
+    let mut file = AtomicFile::replacing(path)?;
     file.write_all(content)?;
     file.finish()
 }
 
 /// Atomically creates `path` with `content`. Fails if it exists.
 pub(crate) fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
-    let mut file = WholeFile::new(path, usual_mode())?;
+    let mut file = AtomicFile::new(path, default_mode())?;
     file.write_all(content)?;
     file.finish()
 }
 
-fn directory_of(path: &Path) -> &Path {
+fn parent_directory(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => Path::new("."),
@@ -161,20 +161,20 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_broken_off_changes_nothing_and_leaves_nothing() {
+    fn unfinished_write_leaves_no_trace() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("books.csv");
         fs::write(&path, "old").unwrap();
-        for begin in [WholeFile::replacing(&path), WholeFile::replacing(&path)] {
-            let mut begun = begin.unwrap();
-            begun.write_all(&[b'x'; 100_000]).unwrap();
+        for begin in [AtomicFile::replacing(&path), AtomicFile::replacing(&path)] {
+            let mut pending = begin.unwrap();
+            pending.write_all(&[b'x'; 100_000]).unwrap();
         }
         assert_eq!(fs::read_to_string(&path).unwrap(), "old");
         assert_eq!(names(directory.path()), ["books.csv"]);
     }
 
     #[test]
-    fn a_replaced_file_keeps_its_mode_and_a_link_stays_one() {
+    fn replacing_preserves_mode_and_symlink() {
         let directory = tempfile::tempdir().unwrap();
         let (path, link) = (directory.path().join("a"), directory.path().join("b"));
         fs::write(&path, "old").unwrap();
@@ -188,27 +188,27 @@ mod tests {
     }
 
     #[test]
-    fn a_device_is_written_to_and_stays_what_it_is() {
+    fn device_is_written_in_place() {
         write(Path::new("/dev/null"), b"x").unwrap();
         assert!(!fs::metadata("/dev/null").unwrap().is_file());
     }
 
     #[test]
-    fn a_new_file_replaces_none_also_when_it_came_meanwhile() {
+    fn new_file_never_replaces_a_concurrently_created_one() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("a");
-        let mut begun = WholeFile::new(&path, PRIVATE).unwrap();
-        begun.write_all(b"new").unwrap();
+        let mut pending = AtomicFile::new(&path, PRIVATE).unwrap();
+        pending.write_all(b"new").unwrap();
         fs::write(&path, "other").unwrap();
-        let refused = begun.finish().unwrap_err();
-        assert_eq!(refused.kind(), ErrorKind::AlreadyExists);
+        let error = pending.finish().unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::AlreadyExists);
         assert_eq!(fs::read_to_string(&path).unwrap(), "other");
-        let refused = write_new(&path, b"new").unwrap_err();
-        assert_eq!(refused.kind(), ErrorKind::AlreadyExists);
+        let error = write_new(&path, b"new").unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::AlreadyExists);
         fs::remove_file(&path).unwrap();
-        let mut begun = WholeFile::new(&path, PRIVATE).unwrap();
-        begun.write_all(b"new").unwrap();
-        begun.finish().unwrap();
+        let mut pending = AtomicFile::new(&path, PRIVATE).unwrap();
+        pending.write_all(b"new").unwrap();
+        pending.finish().unwrap();
         assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, PRIVATE);
     }
 }

@@ -16,16 +16,16 @@ use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
-use crate::config::{Config, faults};
+use crate::config::{Config, certificate_check};
 use crate::system::now_ms;
 use certificate::SiteCertificate;
 
-pub(crate) use acme::{Keeper, Shared};
+pub(crate) use acme::{AcmeManager, AcmeStore};
 
 /// Interval for polling the certificate files.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of polls between checks of an unchanged certificate.
-const EXAMINATION_POLLS: u32 = 60;
+const CHECK_EVERY_POLLS: u32 = 60;
 
 /// The TLS components that the rest of the node uses.
 #[derive(Default)]
@@ -33,9 +33,9 @@ pub(crate) struct Https {
     /// The API's TLS settings, if TLS is enabled.
     pub(crate) tls: Option<ApiTls>,
     /// The ACME state that the nodes share, if ACME is enabled.
-    pub(crate) shared: Option<Arc<Shared>>,
+    pub(crate) store: Option<Arc<AcmeStore>>,
     /// Renews the ACME certificate until dropped.
-    pub(crate) keeper: Option<Keeper>,
+    pub(crate) manager: Option<AcmeManager>,
 }
 
 impl Https {
@@ -56,18 +56,18 @@ impl Https {
             loaded.context("api.tls")?;
         }
         let failure = Arc::default();
-        let (shared, keeper) = match &tls.acme {
+        let (store, manager) = match &tls.acme {
             None => (None, None),
             Some(section) => {
-                let shared = Arc::new(Shared::open(data_directory));
+                let store = Arc::new(AcmeStore::open(data_directory));
                 let failure = Arc::clone(&failure);
                 let (section, raft) = (section.clone(), raft.clone());
-                let keeper = Keeper::start(section, shared.clone(), failure, raft)?;
-                (Some(shared), Some(keeper))
+                let manager = AcmeManager::start(section, store.clone(), failure, raft)?;
+                (Some(store), Some(manager))
             }
         };
         let (is_redirecting, redirects_pages) = watch::channel(false);
-        let watching = Watching {
+        let watcher = CertificateWatcher {
             certificate: certificate.clone(),
             api_url: config.raw.public.api_url.clone(),
             redirect: tls.redirect,
@@ -75,18 +75,18 @@ impl Https {
             failure,
             metrics,
         };
-        watching.examine();
-        tokio::spawn(watching.follow());
+        watcher.check();
+        tokio::spawn(watcher.run());
         Ok(Self {
             tls: Some(ApiTls { certificate, redirects_pages, hsts_seconds: tls.hsts_seconds }),
-            shared,
-            keeper,
+            store,
+            manager,
         })
     }
 
     /// Returns the router for ACME HTTP challenges.
     pub(crate) fn router(&self) -> Router {
-        self.shared.clone().map_or_else(Router::new, acme::router)
+        self.store.clone().map_or_else(Router::new, acme::router)
     }
 }
 
@@ -116,7 +116,7 @@ impl Metrics {
 }
 
 /// Reloads and checks the certificate for as long as the API serves TLS.
-struct Watching {
+struct CertificateWatcher {
     certificate: Arc<SiteCertificate>,
     api_url: Option<String>,
     redirect: bool,
@@ -126,34 +126,34 @@ struct Watching {
     metrics: Metrics,
 }
 
-impl Watching {
-    async fn follow(self) {
+impl CertificateWatcher {
+    async fn run(self) {
         let mut interval = tokio::time::interval(POLL_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let watching = Arc::new(self);
-        let mut is_told = false;
+        let watcher = Arc::new(self);
+        let mut is_logged = false;
         for poll in 1_u32.. {
             tokio::select! {
                 _ = interval.tick() => {}
-                () = watching.is_redirecting.closed() => return,
+                () = watcher.is_redirecting.closed() => return,
             }
-            let looking = watching.clone();
-            let looked = tokio::task::spawn_blocking(move || {
-                let looked = looking.certificate.reload();
-                if !matches!(looked, Ok(false)) || poll.is_multiple_of(EXAMINATION_POLLS) {
-                    looking.examine();
+            let task = watcher.clone();
+            let reloaded = tokio::task::spawn_blocking(move || {
+                let reloaded = task.certificate.reload();
+                if !matches!(reloaded, Ok(false)) || poll.is_multiple_of(CHECK_EVERY_POLLS) {
+                    task.check();
                 }
-                looked
+                reloaded
             });
-            match looked.await {
+            match reloaded.await {
                 Ok(Ok(true)) => {
-                    is_told = false;
-                    let expires_at_ms = watching.certificate.expires_at_ms();
+                    is_logged = false;
+                    let expires_at_ms = watcher.certificate.expires_at_ms();
                     tracing::info!(expires_at_ms, "reloaded the API certificate");
                 }
                 // Log only once: the files are replaced one at a time and will soon match again.
-                Ok(Err(error)) if !is_told => {
-                    is_told = true;
+                Ok(Err(error)) if !is_logged => {
+                    is_logged = true;
                     let error = &error as &dyn std::error::Error;
                     tracing::warn!(error, "cannot reload the API certificate");
                 }
@@ -164,10 +164,10 @@ impl Watching {
 
     /// Updates the metrics, and enables the HTTPS redirect only while the certificate is unexpired.
     /// Blocks.
-    fn examine(&self) {
+    fn check(&self) {
         let expires_at_ms = self.certificate.expires_at_ms();
         let [certificate, key] = self.certificate.files();
-        let faults = faults::of(certificate, key, self.api_url.as_deref(), now_ms());
+        let faults = certificate_check::check(certificate, key, self.api_url.as_deref(), now_ms());
         let failures = usize::from(self.failure.lock().is_some());
         self.metrics.expires.set(seconds(expires_at_ms));
         let faults = i64::try_from(faults.len() + failures);

@@ -10,76 +10,76 @@ mod archive;
 mod background;
 mod backups;
 mod bans;
+mod bootstrap;
+mod clock_monitor;
 mod cluster_admin;
 mod coin;
 mod disk_watch;
 mod drain;
 mod endpoints;
 mod epoch;
-mod facts;
-mod founding;
 mod gateways;
 mod health_watch;
-mod interference;
 mod issuer;
 mod last_stop;
 mod launch;
+mod live_info;
 mod metrics;
-mod naming;
+mod name_server;
 mod onboarding;
 mod payouts;
 mod price;
 mod report;
+mod sampler;
 mod serving;
-mod timekeeper;
-mod vitals;
+mod test_hooks;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use futures_util::future::join_all;
-use raftpool_api::panel::{PanelParts, PanelServer};
+use raftpool_api::panel::{PanelDeps, PanelServer};
 use raftpool_api::{
-    AdminCoinParts, AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, CoinParts,
-    HealthCoinParts, HealthParts, HealthServer,
+    AdminCoinDeps, AdminDeps, AdminServer, ApiDeps, ApiServer, ApiTls, CoinDeps, HealthCoinDeps,
+    HealthDeps, HealthServer,
 };
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinSet;
 
-use crate::coins::GetworkDoor;
+use crate::coins::GetworkAcceptor;
 use crate::config::{ClusterSection, Config};
-use crate::https::{Https, Keeper};
+use crate::https::{AcmeManager, Https};
 use crate::process::NodeAddresses;
 use crate::system::{CertificateClock, SystemClock, guard_clock, now_ms};
 use accounts::NodeAccounts;
 use background::Background;
-use backups::{BackupClock, Backups};
+use backups::{BackupTasks, Backups};
 use bans::NodeBans;
 use cluster_admin::ClusterAdmin;
 use coin::{NodeCoin, NodeCoins};
-use drain::{DrainMark, DrainTimes, Drainer};
-use facts::Facts;
+use drain::{DrainState, DrainTimes, Drainer};
 use issuer::Issuer;
 use launch::Launcher;
-use naming::Naming;
+use live_info::LiveInfo;
+use name_server::NameServer;
 use payouts::NodePayouts;
 use report::Reporter;
 use serving::Serving;
 
 pub(crate) use accounts::keys::KEY_FAULT;
-pub use founding::FoundingError;
-pub use interference::{Interference, WrapCluster};
-pub(crate) use last_stop::{LastStop, file_in as file_of_last_stop};
+pub use bootstrap::BootstrapError;
+pub(crate) use last_stop::{LastStop, path_in as file_of_last_stop};
 pub(crate) use price::Poller as PricePoller;
 pub(crate) use report::EXPIRED_FAULT;
+pub use test_hooks::{TestHooks, WrapCluster};
 
 /// Capacity of the fatal error channel. Only the first error matters.
-const ERRORS_KEPT: usize = 8;
+const FATAL_ERRORS_MAX: usize = 8;
 /// Timeout for recording a fatal error, because the disk may hang.
-const LAST_WORD_TIMEOUT: Duration = Duration::from_secs(1);
+const RECORD_FAILURE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A running node.
 pub struct Node {
@@ -95,20 +95,20 @@ pub struct Node {
     panel: Option<PanelServer>,
     background: Background,
     health: Option<HealthServer>,
-    naming: Option<Naming>,
-    backup_clock: Option<BackupClock>,
-    certificate_keeper: Option<Keeper>,
+    name_server: Option<NameServer>,
+    backup_tasks: Option<BackupTasks>,
+    acme_manager: Option<AcmeManager>,
     fatal: Mutex<mpsc::Receiver<String>>,
 }
 
 impl Node {
     /// Starts the services for other nodes, operators and API clients. Errors name the component
     /// that failed.
-    pub async fn start(config: Config, interference: Interference) -> anyhow::Result<Self> {
-        let (fatal_sender, fatal) = mpsc::channel(ERRORS_KEPT);
-        let raft = start_raft(&config, &interference, fatal_sender).await?;
-        guard_clock(timekeeper::ledger_time_ms(&raft));
-        let started = Self::start_around(raft.clone(), config, interference, fatal).await;
+    pub async fn start(config: Config, hooks: TestHooks) -> anyhow::Result<Self> {
+        let (fatal_sender, fatal) = mpsc::channel(FATAL_ERRORS_MAX);
+        let raft = start_raft(&config, &hooks, fatal_sender).await?;
+        guard_clock(clock_monitor::ledger_time_ms(&raft));
+        let started = Self::start_services(raft.clone(), config, hooks, fatal).await;
         if started.is_err() {
             // The database threads must stop before the process exits.
             raft.shutdown().await;
@@ -116,57 +116,57 @@ impl Node {
         started
     }
 
-    async fn start_around(
+    async fn start_services(
         raft: Arc<RaftNode>,
         config: Config,
-        interference: Interference,
+        hooks: TestHooks,
         fatal: mpsc::Receiver<String>,
     ) -> anyhow::Result<Self> {
-        let mark = DrainMark::default();
-        let registry = start_registry(&config, &raft, &mark)?;
+        let state = DrainState::default();
+        let registry = start_registry(&config, &raft, &state)?;
         let accounts = NodeAccounts::start(&config.raw, &registry)?;
         let coins = NodeCoin::all(&config, &raft, &registry)?;
-        let live = Facts::start(&raft, &coins, &mark);
+        let live = LiveInfo::start(&raft, &coins, &state);
         let public = &config.raw.public;
-        let reporter = Reporter::start(raft.clone(), coins.clone(), mark.clone(), public);
+        let reporter = Reporter::start(raft.clone(), coins.clone(), state.clone(), public);
         let control = ClusterAdmin::start(raft.clone(), reporter.clone(), coins.clone());
         let times = drain_times(&config);
-        let drainer = Drainer::new(raft.clone(), control.clone(), mark.clone(), times);
+        let drainer = Drainer::new(raft.clone(), control.clone(), state.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
-        let (backups, backup_clock) = Backups::start(&raft, &config, &registry)?;
-        let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.seen)?;
-        let parts = AdminParts {
+        let (backups, backup_tasks) = Backups::start(&raft, &config, &registry)?;
+        let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.observed)?;
+        let deps = AdminDeps {
             backups,
             verifier,
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived.clone(),
             clock: Arc::new(SystemClock),
             drain: drain.clone(),
-            coins: admin_parts(&control),
+            coins: admin_deps(&control),
         };
-        let admin = AdminServer::start(&config.admin_socket(), parts).await;
+        let admin = AdminServer::start(&config.admin_socket(), deps).await;
         let admin = admin.context("cannot open the admin socket")?;
         let health = start_health(&config, &raft, &live, &coins).await?;
         let https = Https::start(&config, &registry, &raft)?;
-        control.share_certificate(https.shared.as_ref());
+        control.set_acme_store(https.store.as_ref());
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
-        let parts = ApiParts {
+        let deps = ApiDeps {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived,
             clock: Arc::new(SystemClock),
-            coins: api_parts(&control, live),
+            coins: api_deps(&control, live),
             site: crate::embedded::get().dashboard.clone(),
             miners: getwork_router(coins[0].clone()).merge(https.router()),
             tls: https.tls,
         };
-        let api = ApiServer::start(config.raw.api.to_config(), parts).await;
+        let api = ApiServer::start(config.raw.api.to_config(), deps).await;
         let api = api.context("cannot start the API")?;
         reporter.set_api_address(api.local_addr());
-        let (controls, seen) = ((control.clone(), drain), reporter.seen.clone());
+        let (controls, observed) = ((control.clone(), drain), reporter.observed.clone());
         Ok(Self {
-            naming: start_naming(&config, &control, &registry).await?,
-            background: Background::start(&config, &raft, &registry, controls, accounts, seen)?,
-            launcher: Launcher::new(&config, raft.clone(), interference, mark),
+            name_server: start_name_server(&config, &control, &registry).await?,
+            background: Background::start(&config, &raft, &registry, controls, accounts, observed)?,
+            launcher: Launcher::new(&config, raft.clone(), hooks, state),
             starting: Mutex::default(),
             config,
             raft,
@@ -176,8 +176,8 @@ impl Node {
             admin,
             health,
             panel,
-            backup_clock,
-            certificate_keeper: https.keeper.inspect(Keeper::begin),
+            backup_tasks,
+            acme_manager: https.manager.inspect(AcmeManager::begin),
             fatal: Mutex::new(fatal),
         })
     }
@@ -189,7 +189,7 @@ impl Node {
     /// Fails if the default coin cannot start, or its configuration contradicts the cluster's
     /// settings.
     pub async fn serve(&self) -> anyhow::Result<()> {
-        founding::wait_for_settings(&self.raft, &self.config, now_ms).await?;
+        bootstrap::wait_for_settings(&self.raft, &self.config, now_ms).await?;
         let mut starting = self.starting.lock().await;
         for coin in &self.coins[1..] {
             starting.spawn(self.launcher.clone().start_other(coin.clone()));
@@ -221,7 +221,7 @@ impl Node {
             peer: self.raft.peer_address(),
             health: self.health.as_ref().map(HealthServer::local_addr),
             panel: self.panel.as_ref().map(PanelServer::local_addr),
-            dns: self.naming.as_ref().map(|naming| naming.server.local_addr()),
+            dns: self.name_server.as_ref().map(|name_server| name_server.server.local_addr()),
         }
     }
 
@@ -234,7 +234,7 @@ impl Node {
     }
 
     /// Records the failure reason for the next start, on a best-effort basis.
-    pub async fn leave_word(&self, reason: &str) {
+    pub async fn record_failure(&self, reason: &str) {
         let (raft, reason) = (self.raft.clone(), reason.to_owned());
         let directory = self.config.raw.node.data_directory.clone();
         let writing = tokio::task::spawn_blocking(move || {
@@ -245,7 +245,7 @@ impl Node {
             };
             stop.write(&directory)
         });
-        match tokio::time::timeout(LAST_WORD_TIMEOUT, writing).await {
+        match tokio::time::timeout(RECORD_FAILURE_TIMEOUT, writing).await {
             Ok(Ok(Ok(()))) => {}
             Ok(Ok(Err(error))) => {
                 let error = format!("{error:#}");
@@ -257,20 +257,20 @@ impl Node {
 
     /// Drains the miners and transfers leadership before a shutdown. Returns quickly if no other
     /// node can take the miners. Cancel-safe.
-    pub async fn leave(&self) {
-        self.drainer.leave().await;
+    pub async fn drain_for_shutdown(&self) {
+        self.drainer.drain_for_shutdown().await;
     }
 
     /// Stops every component. The log stops last, so that work promised to miners is still written.
     /// A leader transfers leadership first, so that the others need not wait for an election
     /// timeout.
     pub async fn shutdown(self) {
-        self.drainer.give_up();
+        self.drainer.cancel();
         let mut starting = self.starting.into_inner();
         starting.shutdown().await;
-        drop(self.naming);
-        drop(self.backup_clock);
-        drop(self.certificate_keeper);
+        drop(self.name_server);
+        drop(self.backup_tasks);
+        drop(self.acme_manager);
         // Stop these while the node still leads and can record the notifications that it has sent.
         self.background.shutdown().await;
         if self.raft.peer_address().is_some() && !self.raft.hand_over().await {
@@ -291,20 +291,20 @@ impl Node {
     }
 }
 
-fn admin_parts(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinParts> {
-    let parts = |coin: &Arc<NodeCoin>| AdminCoinParts {
+fn admin_deps(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinDeps> {
+    let deps = |coin: &Arc<NodeCoin>| AdminCoinDeps {
         id: coin.id,
         control: admin.control(coin),
         issuer: Arc::new(Issuer(coin.clone())),
         bans: Arc::new(NodeBans(coin.clone())),
         payouts: Arc::new(NodePayouts(coin.clone())),
     };
-    admin.coins.iter().map(parts).collect()
+    admin.coins.iter().map(deps).collect()
 }
 
 /// `live` must be in the same order as the coins.
-fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts> {
-    let parts = |(coin, live): (&Arc<NodeCoin>, Arc<Facts>)| CoinParts {
+fn api_deps(admin: &Arc<ClusterAdmin>, live: Vec<Arc<LiveInfo>>) -> Vec<CoinDeps> {
+    let deps = |(coin, live): (&Arc<NodeCoin>, Arc<LiveInfo>)| CoinDeps {
         id: coin.id,
         live,
         control: admin.control(coin),
@@ -312,7 +312,7 @@ fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts>
         about: coin.about(),
         registry: coin.registry.clone(),
     };
-    admin.coins.iter().zip(live).map(parts).collect()
+    admin.coins.iter().zip(live).map(deps).collect()
 }
 
 /// Forwards getwork connections on the API listener to the coin's mining server, once it is
@@ -320,7 +320,7 @@ fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts>
 fn getwork_router(coin: Arc<NodeCoin>) -> axum::Router {
     crate::coins::getwork_router(move || {
         let serving = &coin.serving;
-        serving.look_mining(|mining| GetworkDoor::of(&mining.stratum))?
+        serving.inspect_mining(|mining| GetworkAcceptor::from_server(&mining.stratum))?
     })
 }
 
@@ -333,39 +333,39 @@ async fn start_panel(
         return Ok(None);
     };
     let site = crate::embedded::get().dashboard.clone();
-    let started = PanelServer::start(section.to_config(), PanelParts { admin, site, tls }).await;
+    let started = PanelServer::start(section.to_config(), PanelDeps { admin, site, tls }).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }
 
-async fn start_naming(
+async fn start_name_server(
     config: &Config,
     cluster_admin: &Arc<ClusterAdmin>,
     registry: &prometheus::Registry,
-) -> anyhow::Result<Option<Naming>> {
+) -> anyhow::Result<Option<NameServer>> {
     let Some(section) = &config.raw.dns else {
         return Ok(None);
     };
-    let started = Naming::start(section, cluster_admin.clone(), registry).await;
+    let started = NameServer::start(section, cluster_admin.clone(), registry).await;
     Ok(Some(started?))
 }
 
 async fn start_health(
     config: &Config,
     raft: &Arc<RaftNode>,
-    live: &[Arc<Facts>],
+    live: &[Arc<LiveInfo>],
     coins: &NodeCoins,
 ) -> anyhow::Result<Option<HealthServer>> {
     let Some(address) = config.raw.health.listen else {
         return Ok(None);
     };
-    let of_coin = |(coin, live): (&Arc<NodeCoin>, &Arc<Facts>)| HealthCoinParts {
+    let for_coin = |(coin, live): (&Arc<NodeCoin>, &Arc<LiveInfo>)| HealthCoinDeps {
         id: coin.id,
         live: live.clone(),
         registry: coin.registry.clone(),
     };
-    let parts =
-        HealthParts { cluster: raft.clone(), coins: coins.iter().zip(live).map(of_coin).collect() };
-    let started = HealthServer::start(address, parts).await;
+    let deps =
+        HealthDeps { cluster: raft.clone(), coins: coins.iter().zip(live).map(for_coin).collect() };
+    let started = HealthServer::start(address, deps).await;
     Ok(Some(started.context("cannot start the health check listener")?))
 }
 
@@ -383,19 +383,19 @@ fn drain_times(config: &Config) -> DrainTimes {
 fn start_registry(
     config: &Config,
     raft: &Arc<RaftNode>,
-    mark: &DrainMark,
+    state: &DrainState,
 ) -> anyhow::Result<prometheus::Registry> {
     let registry = prometheus::Registry::new();
     let last = LastStop::read(&config.raw.node.data_directory);
     let last_stop_ms = last.map_or(0, |last| last.at_ms);
-    metrics::register(&registry, raft.clone(), mark.clone(), last_stop_ms)
+    metrics::register(&registry, raft.clone(), state.clone(), last_stop_ms)
         .context("cannot register metrics")?;
     Ok(registry)
 }
 
 async fn start_raft(
     config: &Config,
-    interference: &Interference,
+    hooks: &TestHooks,
     fatal: mpsc::Sender<String>,
 ) -> anyhow::Result<Arc<RaftNode>> {
     let directory = &config.raw.node.data_directory;
@@ -405,7 +405,7 @@ async fn start_raft(
         let _ = fatal.try_send(reason.to_owned());
     });
     let mut raft = raft_config(config, on_fatal)?;
-    raft.fault = interference.fault.clone();
+    raft.fault = hooks.fault.clone();
     RaftNode::start(raft)
         .await
         .with_context(|| format!("cannot open the ledger in {}", directory.display()))
@@ -414,7 +414,7 @@ async fn start_raft(
 /// Builds the node's log and consensus configuration.
 pub(crate) fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
     let directory = &config.raw.node.data_directory;
-    let identity = founding::data_identity(config)?;
+    let identity = bootstrap::data_identity(config)?;
     let storage = &config.raw.storage;
     let mut raft = RaftNodeConfig::new(directory, identity, on_fatal);
     raft.clock = Some(Arc::new(SystemClock));

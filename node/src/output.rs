@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 use tokio::sync::watch;
 
 /// The first error from writing to standard output.
-static FAILED: OnceLock<io::Error> = OnceLock::new();
+static FIRST_ERROR: OnceLock<io::Error> = OnceLock::new();
 /// Whether the reader of standard output has closed it.
 static CLOSED: OnceLock<watch::Sender<bool>> = OnceLock::new();
 
@@ -28,18 +28,18 @@ macro_rules! println {
 
 /// Prints a line to standard error.
 macro_rules! eprintln {
-    ($($text:tt)*) => { $crate::output::complain(format_args!($($text)*)) };
+    ($($text:tt)*) => { $crate::output::print_error(format_args!($($text)*)) };
 }
 
 pub(crate) fn print(text: Arguments<'_>) {
-    if FAILED.get().is_none() {
+    if FIRST_ERROR.get().is_none() {
         // The error is recorded, and reported by `finish`.
         let _ = Output.write_fmt(text);
     }
 }
 
 /// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
-pub(crate) fn complain(text: Arguments<'_>) {
+pub(crate) fn print_error(text: Arguments<'_>) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
@@ -48,15 +48,15 @@ pub(crate) struct Output;
 
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        noted(io::stdout().write(bytes))
+        record_error(io::stdout().write(bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        noted(io::stdout().flush())
+        record_error(io::stdout().flush())
     }
 }
 
-fn noted<T>(result: io::Result<T>) -> io::Result<T> {
+fn record_error<T>(result: io::Result<T>) -> io::Result<T> {
     result.map_err(|error| {
         let kind = error.kind();
         if kind == ErrorKind::Interrupted {
@@ -64,27 +64,27 @@ fn noted<T>(result: io::Result<T>) -> io::Result<T> {
             return error;
         }
         if kind == ErrorKind::BrokenPipe {
-            closing().send_replace(true);
+            closed_sender().send_replace(true);
         }
         // Only the first error is informative.
-        let _ = FAILED.set(error);
+        let _ = FIRST_ERROR.set(error);
         kind.into()
     })
 }
 
-fn closing() -> &'static watch::Sender<bool> {
+fn closed_sender() -> &'static watch::Sender<bool> {
     CLOSED.get_or_init(|| watch::Sender::new(false))
 }
 
 /// Returns whether the reader of standard output has closed it.
 pub(crate) fn is_closed() -> bool {
-    *closing().borrow()
+    *closed_sender().borrow()
 }
 
 /// Waits until the reader of standard output has closed it. This is detected only on a write.
 pub(crate) async fn closed() {
     // The sender is never dropped.
-    let _ = closing().subscribe().wait_for(|is_closed| *is_closed).await;
+    let _ = closed_sender().subscribe().wait_for(|is_closed| *is_closed).await;
 }
 
 /// Flushes standard output.
@@ -93,7 +93,7 @@ pub(crate) async fn closed() {
 /// Fails if any write failed for a reason other than a closed pipe, such as a full disk.
 pub(crate) fn finish() -> io::Result<()> {
     let _ = Output.flush();
-    match FAILED.get() {
+    match FIRST_ERROR.get() {
         Some(error) if error.kind() != ErrorKind::BrokenPipe => {
             Err(io::Error::new(error.kind(), error.to_string()))
         }

@@ -13,7 +13,7 @@ use rustix::fs::{Access, access};
 use rustix::process::geteuid;
 
 /// Path to this binary that works even if another user cannot traverse its real path.
-const THIS_PROGRAM: &str = "/proc/self/exe";
+const CURRENT_EXE: &str = "/proc/self/exe";
 
 /// The data directory belongs to another user.
 #[derive(Debug, thiserror::Error)]
@@ -40,8 +40,8 @@ impl Owner {
     /// to its nearest existing ancestor.
     fn of(directory: &Path) -> anyhow::Result<Self> {
         let header = directory.join("FORMAT");
-        let mut places = std::iter::once(header.as_path()).chain(directory.ancestors());
-        let found = places.find_map(|path| {
+        let mut candidates = std::iter::once(header.as_path()).chain(directory.ancestors());
+        let found = candidates.find_map(|path| {
             // The last ancestor of a relative path is empty, and means the current directory.
             let path = match path.as_os_str().is_empty() {
                 true => Path::new("."),
@@ -54,9 +54,9 @@ impl Owner {
         Ok(Self { user: found.uid(), group: found.gid(), path: path.to_owned() })
     }
 
-    fn refusal(self) -> NotOwner {
+    fn not_owner(self) -> NotOwner {
         NotOwner {
-            owner: name_of(self.user).unwrap_or_else(|| format!("#{}", self.user)),
+            owner: user_name(self.user).unwrap_or_else(|| format!("#{}", self.user)),
             path: self.path,
         }
     }
@@ -67,14 +67,14 @@ impl Owner {
 /// # Errors
 /// Returns [`NotOwner`] if another user owns the directory and this process either runs as root or
 /// lacks write access.
-pub(crate) fn must_own(directory: &Path) -> anyhow::Result<()> {
+pub(crate) fn ensure_owner(directory: &Path) -> anyhow::Result<()> {
     let owner = Owner::of(directory)?;
     let user = geteuid();
     // A volume that is shared through a group may have an arbitrary owner.
     let may_write = !user.is_root() && access(&owner.path, Access::WRITE_OK).is_ok();
     match user.as_raw() == owner.user || may_write {
         true => Ok(()),
-        false => Err(owner.refusal().into()),
+        false => Err(owner.not_owner().into()),
     }
 }
 
@@ -86,24 +86,24 @@ pub(crate) fn must_own(directory: &Path) -> anyhow::Result<()> {
 pub(crate) fn become_owner(directory: &Path) -> anyhow::Result<()> {
     let owner = Owner::of(directory)?;
     if !geteuid().is_root() || owner.user == 0 {
-        return must_own(directory);
+        return ensure_owner(directory);
     }
     let (user, group) = (owner.user, owner.group);
-    let refusal = owner.refusal();
+    let not_owner = owner.not_owner();
     eprintln!(
         "raftpool: {} is owned by {}; continuing as that user",
-        refusal.path.display(),
-        refusal.owner
+        not_owner.path.display(),
+        not_owner.owner
     );
-    let mut words = std::env::args_os();
-    let name = words.next().unwrap_or_else(|| "raftpool".into());
+    let mut arguments = std::env::args_os();
+    let name = arguments.next().unwrap_or_else(|| "raftpool".into());
     // `exec` returns only on failure.
-    let error = Command::new(THIS_PROGRAM).arg0(name).args(words).uid(user).gid(group).exec();
-    Err(anyhow::Error::new(error).context(refusal))
+    let error = Command::new(CURRENT_EXE).arg0(name).args(arguments).uid(user).gid(group).exec();
+    Err(anyhow::Error::new(error).context(not_owner))
 }
 
 /// Looks up a user name in `/etc/passwd`.
-fn name_of(user: u32) -> Option<String> {
+fn user_name(user: u32) -> Option<String> {
     let users = std::fs::read_to_string("/etc/passwd").ok()?;
     let mut names = users.lines().filter_map(|line| {
         let mut fields = line.split(':');

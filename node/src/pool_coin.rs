@@ -2,7 +2,7 @@
 
 use anyhow::Context;
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::change::ChangeByHand;
+use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::export::ExportCoin;
 use raftpool_api::paths;
@@ -85,10 +85,10 @@ impl PoolCoin {
     }
 
     /// Formats a suggested command for this coin, in backticks.
-    pub(crate) fn command(&self, words: &str) -> String {
+    pub(crate) fn command(&self, arguments: &str) -> String {
         match self.is_one_of_several {
-            true => format!("`raftpool {words} --coin {}`", self.name),
-            false => format!("`raftpool {words}`"),
+            true => format!("`raftpool {arguments} --coin {}`", self.name),
+            false => format!("`raftpool {arguments}`"),
         }
     }
 
@@ -97,13 +97,13 @@ impl PoolCoin {
         let mut text = String::new();
         let mut rest = message;
         while let Some((before, quoted)) = rest.split_once("`raftpool ")
-            && let Some((words, after)) = quoted.split_once('`')
+            && let Some((arguments, after)) = quoted.split_once('`')
         {
-            let is_about_coin = COIN_COMMANDS.iter().any(|start| words.starts_with(start));
+            let is_about_coin = COIN_COMMANDS.iter().any(|start| arguments.starts_with(start));
             text += before;
-            text += &match is_about_coin && !words.contains("--coin") {
-                true => self.command(words),
-                false => format!("`raftpool {words}`"),
+            text += &match is_about_coin && !arguments.contains("--coin") {
+                true => self.command(arguments),
+                false => format!("`raftpool {arguments}`"),
             };
             rest = after;
         }

@@ -66,7 +66,7 @@ impl DevnetAddresses {
     }
 
     /// Returns a node's daemon and wallet URLs, or the first ones if it has none of its own.
-    pub fn of_node(&self, node_id: u64) -> (&str, &str) {
+    pub fn urls_for_node(&self, node_id: u64) -> (&str, &str) {
         let backends = self.daemons.iter().zip(&self.wallets);
         let own = (1..).zip(backends).find(|(id, _)| *id == node_id);
         let (daemon, wallet) = own.map_or((&self.daemon, &self.wallet), |(_, own)| own);
@@ -86,7 +86,7 @@ pub enum ProcessError {
     },
     /// The child exited before it was listening.
     #[error("`{name}` exited with {status}; last lines of its log {}:\n{tail}", log.display())]
-    Ended {
+    Exited {
         name: String,
         status: std::process::ExitStatus,
         log: PathBuf,
@@ -95,11 +95,7 @@ pub enum ProcessError {
     },
     /// The child did not report its addresses in time.
     #[error("`{name}` did not start listening within {waited:?}; see its log {}", log.display())]
-    Silent {
-        name: String,
-        waited: Duration,
-        log: PathBuf,
-    },
+    Timeout { name: String, waited: Duration, log: PathBuf },
 }
 
 /// A running child process. It exits when this is dropped, and also when the parent is killed,
@@ -151,24 +147,24 @@ impl Process {
             {
                 return Ok(addresses);
             }
-            if let Some(error) = self.ended() {
+            if let Some(error) = self.exit_error() {
                 return Err(error);
             }
             if start.elapsed() > deadline {
                 let (name, log) = (self.name.clone(), self.log.clone());
-                return Err(ProcessError::Silent { name, waited: deadline, log });
+                return Err(ProcessError::Timeout { name, waited: deadline, log });
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 
     /// Returns an error that describes the child's exit, if it has exited.
-    pub fn ended(&mut self) -> Option<ProcessError> {
+    pub fn exit_error(&mut self) -> Option<ProcessError> {
         let status = self.child.try_wait().ok().flatten()?;
         let text = std::fs::read_to_string(&self.log).unwrap_or_default();
         let lines: Vec<&str> = text.lines().collect();
         let tail = lines[lines.len().saturating_sub(12)..].join("\n");
-        Some(ProcessError::Ended { name: self.name.clone(), status, log: self.log.clone(), tail })
+        Some(ProcessError::Exited { name: self.name.clone(), status, log: self.log.clone(), tail })
     }
 
     /// Returns the process ID while the child is running.

@@ -11,7 +11,7 @@ use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
 use raftpool_raft::certified_name;
-use raftpool_store::{Founding, Identity, StillBooks, StoreOptions, stored_identity};
+use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_identity};
 
 use crate::config::Config;
 use crate::system::{now_ms, user_name};
@@ -19,7 +19,7 @@ use crate::system::{now_ms, user_name};
 /// Prepares to write a ledger: switches to the directory's owner and makes new files private.
 pub(crate) fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
     crate::owner::become_owner(directory)?;
-    crate::files::keep_private();
+    crate::files::restrict_umask();
     Ok(())
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result
     Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
-pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
+pub(crate) fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
     let pause = PausePayouts {
         paused: true,
         reason: format!("{reason}; the ledger must be reconciled with the chain"),
@@ -54,24 +54,24 @@ pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
         ..PausePayouts::default()
     };
     // Anything that was closed or revoked after this state was saved is open again in it.
-    let anew = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
-    let commands = [Body::BeginAnew(anew), Body::PausePayouts(pause)];
+    let restart = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
+    let commands = [Body::BeginAnew(restart), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
     let cluster = config.raw.cluster.as_ref();
-    Founding {
+    Bootstrap {
         peer_address: cluster.map_or_else(String::new, |cluster| cluster.address.clone()),
         commands: commands.map(command).into(),
     }
 }
 
-pub(crate) fn options(directory: &Path, identity: Identity) -> StoreOptions {
+pub(crate) fn store_options(directory: &Path, identity: Identity) -> StoreOptions {
     let on_fatal = Arc::new(|reason: &str| eprintln!("{reason}"));
     StoreOptions::new(directory, identity, on_fatal)
 }
 
 /// Describes the first difference between a ledger's networks and addresses and the configured
 /// ones.
-pub(crate) fn other_pool(
+pub(crate) fn identity_mismatch(
     config: &Config,
     view: &LedgerView<'_>,
 ) -> Result<Option<String>, StateError> {
@@ -94,7 +94,7 @@ pub(crate) fn other_pool(
     Ok(None)
 }
 
-pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
+pub(crate) fn print_next_steps(config: &Config, identity: Identity) {
     println!("cluster {}", hex::encode(identity.cluster_id));
     let coins = coin_names(config);
     if coins.len() > 1 {
@@ -130,7 +130,7 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
 fn coin_names(config: &Config) -> Vec<String> {
     let configured = config.coins().into_iter();
     let mut names: Vec<String> = configured.map(|it| it.kind.coin().name.clone()).collect();
-    let ledger = StillBooks::open(&config.raw.node.data_directory).ok();
+    let ledger = OfflineLedger::open(&config.raw.node.data_directory).ok();
     let stored = ledger.flatten().and_then(|ledger| {
         let coins = ledger.read(|state| LedgerView::new(state).coins());
         coins.ok()

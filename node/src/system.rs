@@ -138,7 +138,7 @@ pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
 ///
 /// # Errors
 /// Returns the effective limit if the system does not allow `wanted`.
-pub fn allow_open_files(wanted: u64) -> Result<(), u64> {
+pub fn raise_open_file_limit(wanted: u64) -> Result<(), u64> {
     let limit = getrlimit(Resource::Nofile);
     if limit.current.is_none_or(|current| current >= wanted) {
         return Ok(());
@@ -165,11 +165,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn open_files_are_never_made_fewer() {
+    fn open_file_limit_is_never_lowered() {
         let before = getrlimit(Resource::Nofile).current;
-        assert_eq!(allow_open_files(1), Ok(()));
+        assert_eq!(raise_open_file_limit(1), Ok(()));
         assert_eq!(getrlimit(Resource::Nofile).current, before);
-        let allowed = allow_open_files(1 << 40);
+        let allowed = raise_open_file_limit(1 << 40);
         let after = getrlimit(Resource::Nofile).current;
         assert!(after.unwrap_or(u64::MAX) >= before.unwrap_or(u64::MAX));
         assert!(allowed.is_ok() || allowed.err() == after);

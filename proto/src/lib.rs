@@ -22,7 +22,6 @@ pub use raftpool::ledger::v1 as ledger;
 pub use raftpool::node::v1 as node;
 
 /// The protobuf packages, nested as the generated code expects.
-#[allow(missing_docs)]
 mod raftpool {
     pub mod command {
         /// The replicated commands; see `proto/command.proto` for each field.

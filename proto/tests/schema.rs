@@ -41,9 +41,9 @@ fn every_field_keeps_its_number_and_its_type() {
         std::fs::write(&path, &now).unwrap();
     }
     let recorded = std::fs::read_to_string(&path).unwrap();
-    let gone = recorded.lines().filter(|line| !lines.iter().any(|now| now == line));
-    let gone: Vec<&str> = gone.collect();
-    assert!(gone.is_empty(), "changed or gone: {gone:#?}");
+    let removed = recorded.lines().filter(|line| !lines.iter().any(|now| now == line));
+    let removed: Vec<&str> = removed.collect();
+    assert!(removed.is_empty(), "changed or gone: {removed:#?}");
     assert_eq!(now, recorded, "there are new lines: record them");
 }
 

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
-use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers};
+use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
 use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
@@ -39,7 +39,7 @@ const PROJECTED_MINERS: f64 = 10_000.0;
 const PROJECTED_DAYS: f64 = 1_096.0;
 
 /// A node with a simulated history of a given length.
-struct Point {
+struct AgedNode {
     root: TempDir,
     node: Arc<RaftNode>,
     history: History,
@@ -64,13 +64,13 @@ async fn main() -> Result<()> {
     let miners = number("RAFTPOOL_BENCH_MINERS", 1_000)?;
     let blocks = number("RAFTPOOL_BENCH_BLOCKS", 4)?;
     let mut points = [
-        Point::grow(DAYS[0], (miners, blocks)).await?,
-        Point::grow(DAYS[1], (miners, blocks)).await?,
+        AgedNode::grow(DAYS[0], (miners, blocks)).await?,
+        AgedNode::grow(DAYS[1], (miners, blocks)).await?,
     ];
     let mut times = Times::default();
     for _ in 0..SAMPLES {
         for (index, point) in points.iter_mut().enumerate() {
-            point.history.pass(1).await?;
+            point.history.advance_days(1).await?;
             times.add("Incremental backup", index, point.back_up().await?);
             times.add("Incremental verification", index, point.verify()?);
             point.checkpoint = None;
@@ -114,7 +114,7 @@ fn report(scale: (u64, u64), state_bytes: [u64; 2], archive_bytes: [u64; 2], tim
     );
 }
 
-impl Point {
+impl AgedNode {
     async fn grow(days: u64, scale: (u64, u64)) -> Result<Self> {
         let root = tempfile::tempdir()?;
         let files = root.path().join("archive");
@@ -125,19 +125,19 @@ impl Point {
         node.finalize(version, "benchmark", "a new ledger").await?;
         let mut history = History::begin(node.clone(), settings, NEW_YEAR, scale).await?;
         let archive = Arc::new(ArchiveDirectory::new(&files));
-        let mut keeper = keeper(&node, history.writer.clone(), archive.clone());
+        let mut archiver = create_archiver(&node, history.writer.clone(), archive.clone());
         let mut archive_bytes = 0;
         for _ in 0..days {
-            history.pass(1).await?;
+            history.advance_days(1).await?;
             while history.writer.view(|view| view.archive_step())?.is_some() {
-                let report = keeper.round().await;
+                let report = archiver.round().await;
                 ensure!(report.stalled.is_none(), "{report:?}");
                 archive_bytes = report.size_bytes;
             }
         }
         let backup = BackupRequest {
             directory: root.path().join("backups"),
-            made_at_ms: history.writer.now_ms(),
+            created_at_ms: history.writer.now_ms(),
             program: "bench".into(),
             kept_max: 2,
             attachments: vec![Attachment { name: "archive".into(), directory: files }],
@@ -154,7 +154,7 @@ impl Point {
 
     async fn back_up(&mut self) -> Result<Duration> {
         // Backups are hourly by default, so nearly all of them find their files recently verified.
-        self.backup.made_at_ms += 3_600_000;
+        self.backup.created_at_ms += 3_600_000;
         let started = Instant::now();
         let info = self.node.back_up(self.backup.clone()).await?.info?;
         ensure!(info.missing.is_empty(), "{:?}", info.missing);
@@ -177,7 +177,7 @@ impl Point {
     }
 
     fn miner_page(&self, miners: u64) -> Result<Duration> {
-        let cluster = ArchivedCluster::of(self.node.clone(), self.archive.clone());
+        let cluster = ArchivedCluster::wrap(self.node.clone(), self.archive.clone());
         let mut times = Vec::new();
         for page in 0..PAGES {
             let miner = address(page * 7 % miners);
@@ -196,7 +196,7 @@ impl Point {
 }
 
 /// Stops the nodes, and measures their startup and snapshots. Returns the sizes of the snapshots.
-async fn restart_costs(points: [Point; 2], times: &mut Times) -> Result<[u64; 2]> {
+async fn restart_costs(points: [AgedNode; 2], times: &mut Times) -> Result<[u64; 2]> {
     let mut roots = Vec::new();
     for point in points {
         point.node.shutdown().await;
@@ -248,8 +248,12 @@ fn on_fatal() -> OnFatal {
     Arc::new(|reason: &str| panic!("the store stopped: {reason}"))
 }
 
-fn keeper(node: &Arc<RaftNode>, clock: Arc<dyn Clock>, directory: Arc<ArchiveDirectory>) -> Keeper {
-    Keeper::new(KeeperParts {
+fn create_archiver(
+    node: &Arc<RaftNode>,
+    clock: Arc<dyn Clock>,
+    directory: Arc<ArchiveDirectory>,
+) -> Archiver {
+    Archiver::new(ArchiverDeps {
         coin: CoinId::DEFAULT,
         coin_name: "xelis".into(),
         cluster: node.clone(),
@@ -258,7 +262,7 @@ fn keeper(node: &Arc<RaftNode>, clock: Arc<dyn Clock>, directory: Arc<ArchiveDir
         peers: Arc::new(Standalone),
         remote: None,
         scrub_interval: Duration::MAX,
-        patience: Duration::ZERO,
+        grace_period: Duration::ZERO,
         step_hook: None,
     })
 }
@@ -275,7 +279,7 @@ impl Peers for Standalone {
         Members { voters: vec![1], learners: Vec::new() }
     }
 
-    fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
+    fn request(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
         Box::pin(async { None })
     }
 }

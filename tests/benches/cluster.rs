@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_devnet::Endpoint::{Daemon, Wallet};
-use raftpool_tests::chaos::Who::{Follower, Leader};
+use raftpool_tests::chaos::NodeRole::{Follower, Leader};
 use raftpool_tests::chaos::{self, PartialFault, RunOptions, Schedule};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
@@ -27,7 +27,7 @@ const ROUND: Duration = Duration::from_secs(4);
 /// Maximum shares in flight per connection.
 const DEPTH: u64 = 64;
 /// A cluster without a leader fails a share after 10 s.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
@@ -92,9 +92,9 @@ async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()>
             alone.push(measure(one, connections, depth).await?);
             cluster.push(measure(three, connections, depth).await?);
         }
-        let what = format!("{connections} connections, {depth} shares in flight each");
-        let alone = report(&format!("one node,    {what}"), alone);
-        let cluster = report(&format!("three nodes, {what}"), cluster);
+        let label = format!("{connections} connections, {depth} shares in flight each");
+        let alone = report(&format!("one node,    {label}"), alone);
+        let cluster = report(&format!("three nodes, {label}"), cluster);
         println!("  three nodes against one: {:.2} times the rate", cluster / alone);
     }
     Ok(())
@@ -135,23 +135,23 @@ async fn send_shares(
     let mut miner = ScriptedMiner::connect(node, MINERS[0], &worker, "x").await?;
     let (mut sent, mut latencies_us, mut nonce) = (HashMap::new(), Vec::new(), 0);
     loop {
-        while Instant::now() < end && miner.unanswered() < depth {
+        while Instant::now() < end && miner.pending() < depth {
             nonce += 1;
             sent.insert(miner.submit(nonce).await?, Instant::now());
         }
         if sent.is_empty() {
             break;
         }
-        let message = miner.read_one(ANSWER_TIMEOUT).await?;
+        let message = miner.read_one(RESPONSE_TIMEOUT).await?;
         if let Some(at) = message["id"].as_u64().and_then(|id| sent.remove(&id)) {
             latencies_us.push(at.elapsed().as_micros() as u64);
         }
     }
-    ensure!(miner.refused.is_empty(), "refused: {:?}", miner.refused.first());
+    ensure!(miner.rejected.is_empty(), "refused: {:?}", miner.rejected.first());
     Ok(latencies_us)
 }
 
-fn report(what: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
+fn report(label: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
     let (mut rates, latencies): (Vec<f64>, Vec<Vec<u64>>) = rounds.into_iter().unzip();
     rates.sort_by(f64::total_cmp);
     let median = rates[rates.len() / 2];
@@ -161,7 +161,7 @@ fn report(what: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
         let value = latencies_us.get(latencies_us.len() * percent / 100);
         value.map_or(0.0, |value| *value as f64 / 1_000.0)
     });
-    println!("  {what}: median {median:.0} per second; answer p50 {p50:.1} ms, p99 {p99:.1} ms");
+    println!("  {label}: median {median:.0} per second; answer p50 {p50:.1} ms, p99 {p99:.1} ms");
     median
 }
 

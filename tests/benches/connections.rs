@@ -111,31 +111,31 @@ async fn wait_for_miners(pool: &Pool, count: usize) -> Result<()> {
 
 /// Prints the medians over all rounds, and the load generator's warnings.
 fn print(name: &str, count: usize, rounds: &[Round]) {
-    let of = |figure: fn(&Round) -> f64| median(rounds.iter().map(figure).collect());
-    let failures = of(|round| round.report.connect_failures.values().sum::<u64>() as f64);
+    let median_of = |figure: fn(&Round) -> f64| median(rounds.iter().map(figure).collect());
+    let failures = median_of(|round| round.report.connect_failures.values().sum::<u64>() as f64);
     println!("{name} (medians of {} rounds)", rounds.len());
     println!(
         "  connected in {:.1} s, {failures:.0} failed; to the first job p50 {:.0} ms, p99 {:.0} ms, last {:.0} ms",
-        of(|round| round.report.connecting_s),
-        of(|round| round.report.connects.p50_ms),
-        of(|round| round.report.connects.p99_ms),
-        of(|round| round.report.connects.max_ms),
+        median_of(|round| round.report.connecting_s),
+        median_of(|round| round.report.connects.p50_ms),
+        median_of(|round| round.report.connects.p99_ms),
+        median_of(|round| round.report.connects.max_ms),
     );
     println!(
         "  memory of the node for each connection {:.1} KiB",
-        of(|round| round.grown_bytes as f64) / count as f64 / 1_024.0
+        median_of(|round| round.grown_bytes as f64) / count as f64 / 1_024.0
     );
     println!(
         "  new job, from the first miner to half {:.0} ms, to 99 % {:.0} ms, to the last {:.0} ms (each a median of {JOBS} jobs)",
-        of(|round| round.report.fan_out.p50_ms),
-        of(|round| round.report.fan_out.p99_ms),
-        of(|round| round.report.fan_out.last_ms),
+        median_of(|round| round.report.fan_out.p50_ms),
+        median_of(|round| round.report.fan_out.p99_ms),
+        median_of(|round| round.report.fan_out.last_ms),
     );
     println!(
         "  the load itself: {:.1} KiB for each miner, {:.1} s of processor time, {:.1} s waiting for a core",
-        of(|round| round.report.own.memory_per_connection_bytes as f64) / 1_024.0,
-        of(|round| round.report.own.cpu_s),
-        of(|round| round.report.own.waited_for_core_s),
+        median_of(|round| round.report.own.memory_per_connection_bytes as f64) / 1_024.0,
+        median_of(|round| round.report.own.cpu_s),
+        median_of(|round| round.report.own.waited_for_core_s),
     );
     for (number, round) in rounds.iter().enumerate() {
         for warning in &round.report.warnings {
@@ -150,11 +150,11 @@ fn median(mut values: Vec<f64>) -> f64 {
 }
 
 /// Returns the configured number of miners, capped by the open file limit.
-fn count(variable: &str, usual: u64) -> Result<usize> {
-    let wanted = usize::try_from(number(variable, usual)?)?;
+fn count(variable: &str, default: u64) -> Result<usize> {
+    let wanted = usize::try_from(number(variable, default)?)?;
     // Child processes inherit the limit.
     let files = (wanted + OTHER_FILES) as u64;
-    match raftpool::system::allow_open_files(files) {
+    match raftpool::system::raise_open_file_limit(files) {
         Ok(()) => Ok(wanted),
         Err(allowed) => {
             let possible = usize::try_from(allowed)?.saturating_sub(OTHER_FILES);

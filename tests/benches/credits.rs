@@ -16,7 +16,7 @@ use raftpool_ledger::testing::{change_settings, sample_settings, sample_share};
 use raftpool_ledger::{COMMAND_VERSION, Clock};
 use raftpool_payout::{PayoutConfig, PayoutService};
 use raftpool_raft::{Identity, RaftNode, RaftNodeConfig};
-use raftpool_tests::credits::{SUNDAY, Writer, noon_ms, paid_share};
+use raftpool_tests::credits::{SUNDAY, Writer, noon_ms, pps_share};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -50,8 +50,8 @@ async fn main() -> Result<()> {
     measured
 }
 
-fn number(variable: &'static str, usual: u64) -> Result<u64> {
-    std::env::var(variable).map_or(Ok(usual), |text| text.parse().context(variable))
+fn number(variable: &'static str, default: u64) -> Result<u64> {
+    std::env::var(variable).map_or(Ok(default), |text| text.parse().context(variable))
 }
 
 /// Returns an address of realistic length that does not sort by miner number.
@@ -67,18 +67,18 @@ async fn seed(writer: &Writer, miners: u64, days: u64) -> Result<()> {
         for some in all.chunks(1_000) {
             let old = some.iter().filter(|miner| !is_new(miner));
             let shares = old.map(|miner| sample_share(&address(*miner), 1 << 22, 1 << 40));
-            writer.book(shares.collect()).await?;
+            writer.credit_shares(shares.collect()).await?;
         }
     }
     writer.set_clock(start_ms(SUNDAY));
-    writer.offer(sample_settings(), 1 << 48).await?;
+    writer.enable_incentives(sample_settings(), 1 << 48).await?;
     for some in all.chunks(1_000) {
-        let shares = some.iter().map(|miner| paid_share(&address(*miner), 1));
-        writer.book(shares.collect()).await?;
+        let shares = some.iter().map(|miner| pps_share(&address(*miner), 1));
+        writer.credit_shares(shares.collect()).await?;
     }
     for (user_id, miner) in (1..).zip(all.iter().filter(is_new)) {
         let (payee, referred) = (address(miner + 1), address(*miner));
-        writer.refer(user_id, &payee, &referred).await?;
+        writer.add_referral(user_id, &payee, &referred).await?;
     }
     Ok(())
 }
@@ -86,11 +86,11 @@ async fn seed(writer: &Writer, miners: u64, days: u64) -> Result<()> {
 async fn measure(load: &mut Load) -> Result<()> {
     let writer = load.writer.clone();
     let (sender, points) = mpsc::channel();
-    let mut parts = writer.payout_parts()?;
-    parts.step_hook = Some(Arc::new(move |_| {
+    let mut deps = writer.payout_deps()?;
+    deps.step_hook = Some(Arc::new(move |_| {
         let _ = sender.send(Instant::now());
     }));
-    let service = PayoutService::start(PayoutConfig::default(), parts)?;
+    let service = PayoutService::start(PayoutConfig::default(), deps)?;
     let quiet = |time| Ok(time < QUIET);
     // Warm-up round: RocksDB is still compacting the seeded data.
     load.send_while(quiet).await?;
@@ -129,15 +129,16 @@ impl Load {
     /// Sends batches while `should_continue` returns `true`, and returns the latency of each.
     async fn send_while(
         &mut self,
-        goes_on: impl Fn(Duration) -> Result<bool>,
+        should_continue: impl Fn(Duration) -> Result<bool>,
     ) -> Result<Vec<Duration>> {
         let mut ticks = tokio::time::interval(Duration::from_secs(1) / BATCHES_PER_SECOND);
         let (began, mut batches) = (Instant::now(), JoinSet::new());
-        while goes_on(began.elapsed())? {
-            let shares = (0..self.batch).map(|_| paid_share(&self.next_miner(), 1));
+        while should_continue(began.elapsed())? {
+            let shares = (0..self.batch).map(|_| pps_share(&self.next_miner(), 1));
             let shares = shares.collect();
             let (due, writer) = (ticks.tick().await, self.writer.clone());
-            batches.spawn(async move { writer.book(shares).await.map(|()| due.elapsed()) });
+            batches
+                .spawn(async move { writer.credit_shares(shares).await.map(|()| due.elapsed()) });
         }
         batches.join_all().await.into_iter().collect()
     }
@@ -157,12 +158,12 @@ impl Load {
     }
 }
 
-fn show(what: &str, mut times: Vec<Duration>) {
+fn show(label: &str, mut times: Vec<Duration>) {
     times.sort();
     let count = times.len();
     let [p50, p99, longest] = [50, 99, 100].map(|percent| {
-        let place = count.saturating_sub(1) * percent / 100;
-        times.get(place).copied().unwrap_or_default()
+        let index = count.saturating_sub(1) * percent / 100;
+        times.get(index).copied().unwrap_or_default()
     });
-    println!("{what:24}{count:>9}{p50:>10.1?}{p99:>10.1?}{longest:>10.1?}");
+    println!("{label:24}{count:>9}{p50:>10.1?}{p99:>10.1?}{longest:>10.1?}");
 }

@@ -140,16 +140,16 @@ async fn measure(pool: &Pool, connections: usize, arguments: &[&str]) -> Result<
 }
 
 /// Prints the medians, and returns the median of accepted shares per second.
-fn print(what: &str, rounds: &[LoadReport]) -> f64 {
-    let of = |figure: fn(&LoadReport) -> f64| median(rounds.iter().map(figure).collect());
-    let rate = of(|round| round.accepted_per_second);
+fn print(label: &str, rounds: &[LoadReport]) -> f64 {
+    let median_of = |figure: fn(&LoadReport) -> f64| median(rounds.iter().map(figure).collect());
+    let rate = median_of(|round| round.accepted_per_second);
     println!(
-        "  {what}: {rate:.0} per second (medians of {} rounds); answer p50 {:.1} ms, p99 {:.1} ms; \
+        "  {label}: {rate:.0} per second (medians of {} rounds); answer p50 {:.1} ms, p99 {:.1} ms; \
          the load itself used {:.2} cores",
         rounds.len(),
-        of(|round| round.latency.p50_ms),
-        of(|round| round.latency.p99_ms),
-        of(|round| round.own.cores_used),
+        median_of(|round| round.latency.p50_ms),
+        median_of(|round| round.latency.p99_ms),
+        median_of(|round| round.own.cores_used),
     );
     for (number, round) in rounds.iter().enumerate() {
         for warning in &round.warnings {

@@ -30,9 +30,9 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 
 use super::service::testing::{
-    Context, ControlLoop, PayoutDriver, Scanner, alarms_of, queries, surplus_atomic,
+    Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
 };
-use super::service::{PayoutConfig, PayoutParts, Reconciliation, Statements};
+use super::service::{PayoutConfig, PayoutDeps, Reconciliation, Statements};
 
 const SEEDS: u64 = 100;
 /// Enough for an execution to become stable on every test chain.
@@ -396,7 +396,7 @@ impl<N: Network> Pool<N> {
     }
 
     fn cluster(&self) -> Arc<dyn Cluster> {
-        CoinCluster::of(self.ledger.clone(), self.params.id)
+        CoinCluster::wrap(self.ledger.clone(), self.params.id)
     }
 
     fn view<T: Send>(
@@ -430,12 +430,12 @@ impl<N: Network> Pool<N> {
         let cluster = self.cluster();
         self.leader.get_or_insert_with(|| {
             let config = PayoutConfig {
-                sighting_gap: Duration::ZERO,
+                observation_gap: Duration::ZERO,
                 resend_interval: Duration::ZERO,
                 retry_interval: Duration::ZERO,
                 ..PayoutConfig::default()
             };
-            let parts = PayoutParts {
+            let parts = PayoutDeps {
                 cluster,
                 clock: self.time.clone(),
                 coin: self.network.coin(),
@@ -443,7 +443,7 @@ impl<N: Network> Pool<N> {
                 step_hook: None,
             };
             let context = Arc::new(Context::new(config, parts).unwrap());
-            let alarms = |name| Arc::new(alarms_of(name, &context));
+            let alarms = |name| Arc::new(new_alarms(name, &context));
             Leader {
                 driver: PayoutDriver::new(context.clone(), alarms("payouts")),
                 scanner: Scanner::new(context.clone(), alarms("scans")),

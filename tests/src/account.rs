@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use reqwest::header::{COOKIE, SET_COOKIE};
 use serde_json::{Value, json};
 
-use crate::command::tell;
+use crate::command::run_cli;
 use crate::processes::DEADLINE;
 use crate::wait;
 
@@ -17,9 +17,9 @@ pub const KEY_FILE: &str = "accounts.key";
 pub const PASSWORD: &str = "seven rigs hum in the cellar";
 
 /// Creates [`KEY_FILE`] in `directory` through the CLI. Fails if it already exists.
-pub fn make_key(directory: &Path) -> Result<()> {
+pub fn create_key_file(directory: &Path) -> Result<()> {
     let file = directory.join(KEY_FILE).display().to_string();
-    tell(&["account", "key", &file]).map(drop)
+    run_cli(&["account", "key", &file]).map(drop)
 }
 
 /// An HTTP response from a node.
@@ -38,7 +38,7 @@ impl Reply {
     }
 
     /// Checks that the response is an error with the given code.
-    pub fn is_refused(&self, code: &str) -> Result<()> {
+    pub fn expect_error(&self, code: &str) -> Result<()> {
         ensure!(self.body["code"] == code, "{code} was expected: {self:?}");
         Ok(())
     }
@@ -46,7 +46,7 @@ impl Reply {
 
 /// An HTTP client with a session cookie.
 #[derive(Clone)]
-pub struct Visitor {
+pub struct TestBrowser {
     http: reqwest::Client,
     /// Address of the API listener that receives the requests.
     pub node: SocketAddr,
@@ -54,7 +54,7 @@ pub struct Visitor {
     pub cookie: String,
 }
 
-impl Visitor {
+impl TestBrowser {
     /// Creates a browser without a cookie.
     pub fn new(node: SocketAddr) -> Self {
         Self { http: reqwest::Client::new(), node, cookie: String::new() }
@@ -62,15 +62,15 @@ impl Visitor {
 
     /// Registers an account with [`PASSWORD`] and returns the logged-in browser.
     pub async fn register(node: SocketAddr, name: &str) -> Result<Self> {
-        let mut visitor = Self::new(node);
+        let mut browser = Self::new(node);
         let body = json!({"name": name, "password": PASSWORD});
-        visitor.send("POST", "", body).await?.expect(201)?;
-        Ok(visitor)
+        browser.send("POST", "", body).await?.expect(201)?;
+        Ok(browser)
     }
 
     /// Returns a copy that sends its requests to another node.
     #[must_use]
-    pub fn at(&self, node: SocketAddr) -> Self {
+    pub fn with_node(&self, node: SocketAddr) -> Self {
         Self { node, ..self.clone() }
     }
 
@@ -81,30 +81,30 @@ impl Visitor {
     }
 
     /// Sends a GET request to a path under `/api/v1/account`.
-    pub async fn get(&mut self, below: &str) -> Result<Reply> {
-        self.send("GET", below, Value::Null).await
+    pub async fn get(&mut self, subpath: &str) -> Result<Reply> {
+        self.send("GET", subpath, Value::Null).await
     }
 
     /// Sends a request to a path under `/api/v1/account`.
-    pub async fn send(&mut self, method: &str, below: &str, body: Value) -> Result<Reply> {
-        self.ask(method, &format!("/api/v1/account{below}"), body).await
+    pub async fn send(&mut self, method: &str, subpath: &str, body: Value) -> Result<Reply> {
+        self.request(method, &format!("/api/v1/account{subpath}"), body).await
     }
 
     /// Sends a request, retrying until the deadline on 429 and 503, which occur during elections.
-    pub async fn ask(&mut self, method: &str, path: &str, body: Value) -> Result<Reply> {
-        let (visitor, reply) = wait::until(path, DEADLINE, || async {
-            let mut visitor = self.clone();
-            let reply = visitor.ask_once(method, path, &body).await?;
+    pub async fn request(&mut self, method: &str, path: &str, body: Value) -> Result<Reply> {
+        let (browser, reply) = wait::until(path, DEADLINE, || async {
+            let mut browser = self.clone();
+            let reply = browser.request_once(method, path, &body).await?;
             ensure!(![429, 503].contains(&reply.status), "{reply:?}");
-            Ok(Some((visitor, reply)))
+            Ok(Some((browser, reply)))
         })
         .await?;
-        *self = visitor;
+        *self = browser;
         Ok(reply)
     }
 
     /// Sends a request without retrying. A null body is omitted.
-    pub async fn ask_once(&mut self, method: &str, path: &str, body: &Value) -> Result<Reply> {
+    pub async fn request_once(&mut self, method: &str, path: &str, body: &Value) -> Result<Reply> {
         let url = format!("http://{}{path}", self.node);
         let mut request = self.http.request(method.parse()?, url).timeout(DEADLINE);
         if !self.cookie.is_empty() {
@@ -113,13 +113,13 @@ impl Visitor {
         if !body.is_null() {
             request = request.json(body);
         }
-        let answer = request.header("sec-fetch-site", "same-origin").send().await?;
-        if let Some(given) = answer.headers().get(SET_COOKIE) {
-            self.cookie = given.to_str()?.split(';').next().context("a cookie")?.into();
+        let response = request.header("sec-fetch-site", "same-origin").send().await?;
+        if let Some(set_cookie) = response.headers().get(SET_COOKIE) {
+            self.cookie = set_cookie.to_str()?.split(';').next().context("a cookie")?.into();
         }
         Ok(Reply {
-            status: answer.status().as_u16(),
-            body: serde_json::from_slice(&answer.bytes().await?).unwrap_or_default(),
+            status: response.status().as_u16(),
+            body: serde_json::from_slice(&response.bytes().await?).unwrap_or_default(),
         })
     }
 }

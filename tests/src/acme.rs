@@ -16,13 +16,13 @@ use tokio::process::{Child, Command};
 
 use crate::cluster::free_address;
 use crate::processes::DEADLINE;
-use crate::{names, wait};
+use crate::{dns_client, wait};
 
 /// Validity period of issued certificates. They are renewed when a third of it remains.
-const LIFE_S: u64 = 75;
+const VALIDITY_S: u64 = 75;
 
 /// A running `pebble` server, which is killed on drop.
-pub struct Authority {
+pub struct AcmeServer {
     // Declared first, so that the processes are killed before their files are removed.
     _children: Vec<Child>,
     directory: TempDir,
@@ -30,7 +30,7 @@ pub struct Authority {
     hosts: Arc<Mutex<Vec<SocketAddr>>>,
 }
 
-impl Authority {
+impl AcmeServer {
     /// Starts a server that resolves names through `dns`. Without `dns`, it starts its own name
     /// server, which resolves every name to this machine.
     pub async fn start(dns: Option<SocketAddr>) -> Result<Self> {
@@ -42,18 +42,18 @@ impl Authority {
         std::fs::write(at("server.crt"), certificate.pem())?;
         std::fs::write(at("server.key"), key.serialize_pem())?;
         let hosts = Arc::<Mutex<Vec<SocketAddr>>>::default();
-        let door = TcpListener::bind("127.0.0.1:0").await?;
-        let door_port = door.local_addr()?.port();
-        tokio::spawn(pass_on(door, hosts.clone()));
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let listener_port = listener.local_addr()?.port();
+        tokio::spawn(forward_connections(listener, hosts.clone()));
         let address = free_address()?;
         let settings = json!({"pebble": {
             "listenAddress": address.to_string(),
             "managementListenAddress": "",
             "certificate": at("server.crt"),
             "privateKey": at("server.key"),
-            "httpPort": door_port,
-            "tlsPort": door_port,
-            "certificateValidityPeriod": LIFE_S,
+            "httpPort": listener_port,
+            "tlsPort": listener_port,
+            "certificateValidityPeriod": VALIDITY_S,
         }});
         std::fs::write(at("pebble.json"), settings.to_string())?;
         let log = std::fs::File::create(at("log"))?;
@@ -89,7 +89,7 @@ impl Authority {
         wait::until("the authority is up", DEADLINE, || async {
             // A validation fails permanently if the name server is not listening yet.
             if has_own_dns {
-                let response = names::ask(dns, "pool.example.", RecordType::A).await?;
+                let response = dns_client::query(dns, "pool.example.", RecordType::A).await?;
                 response.context("its name server does not respond")?;
             }
             Ok(TcpStream::connect(address).await.ok())
@@ -100,7 +100,7 @@ impl Authority {
     }
 
     /// Sets the hosts that receive validation requests. They are used round robin, as with DNS.
-    pub fn ask_at(&self, hosts: Vec<SocketAddr>) {
+    pub fn set_validation_hosts(&self, hosts: Vec<SocketAddr>) {
         *self.hosts.lock().unwrap_or_else(PoisonError::into_inner) = hosts;
     }
 
@@ -109,11 +109,11 @@ impl Authority {
         format!(
             "names = {names:?}, agrees_to_terms = true, directory = \"https://{}/dir\", trust = {:?}",
             self.address,
-            self.trusted(),
+            self.certificate_path(),
         )
     }
 
-    fn trusted(&self) -> PathBuf {
+    fn certificate_path(&self) -> PathBuf {
         self.directory.path().join("server.crt")
     }
 
@@ -124,9 +124,9 @@ impl Authority {
 }
 
 /// Forwards each connection to the next host, round robin.
-async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
+async fn forward_connections(listener: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     let mut turn = 0;
-    while let Ok((mut from, _)) = door.accept().await {
+    while let Ok((mut from, _)) = listener.accept().await {
         let host = {
             let hosts = hosts.lock().unwrap_or_else(PoisonError::into_inner);
             turn += 1;

@@ -12,8 +12,8 @@ mod audit;
 mod fault;
 mod liveness;
 mod load;
+mod locations;
 mod nemesis;
-mod places;
 mod register;
 mod schedule;
 mod tally;
@@ -30,11 +30,11 @@ use crate::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, SHORT_ELECTI
 use crate::processes::PoolOptions;
 use crate::{environment, wait};
 
-pub use fault::{Fault, PartialFault, ShareFault, Who};
-pub use load::{Habit, Load, LoadOptions};
+pub use fault::{Fault, NodeRole, PartialFault, ShareFault};
+pub use load::{Load, LoadOptions, NodeSelection};
+pub use locations::MinerLocations;
 pub use nemesis::Nemesis;
-pub use places::Places;
-pub use register::{Action, Clients, History, RegisterOptions, Verdict};
+pub use register::{Action, Clients, History, Linearizability, RegisterOptions};
 pub use schedule::{Schedule, Step};
 pub use tally::{Tallies, Tally};
 pub use timeline::Timeline;
@@ -58,7 +58,7 @@ pub struct RunOptions {
     /// Seeds all randomness except the schedule.
     pub seed: u64,
     /// Maximum time for the cluster to recover after the faults end.
-    pub patience: Duration,
+    pub recovery_timeout: Duration,
     /// How long the liveness check waits for a due payout before it reports a violation.
     pub confirmation_timeout: Duration,
     /// Whether to keep the files of a run with violations.
@@ -78,7 +78,7 @@ impl RunOptions {
                     hashing: true,
                     // One for every node that a schedule can add.
                     backends: 9,
-                    dialect: dialect_of(seed),
+                    dialect: dialect_for_seed(seed),
                     ..PoolOptions::default()
                 },
                 has_clock_file: true,
@@ -92,11 +92,11 @@ impl RunOptions {
                 // Every share is hashed, and a slow core verifies only 100 a second.
                 shares_per_second: 4,
                 password: "d=1",
-                habit: Habit::Wandering,
+                selection: NodeSelection::Roaming,
             },
             register: RegisterOptions::default(),
             seed,
-            patience: HEALING_DEADLINE,
+            recovery_timeout: HEALING_DEADLINE,
             confirmation_timeout: HEALING_DEADLINE,
             keeps_files: true,
         }
@@ -117,11 +117,11 @@ impl RunOptions {
                 depth: 32,
                 shares_per_second: 1_000,
                 password: "x",
-                habit: Habit::Wandering,
+                selection: NodeSelection::Roaming,
             },
             register: RegisterOptions::default(),
             seed,
-            patience: HEALING_DEADLINE,
+            recovery_timeout: HEALING_DEADLINE,
             confirmation_timeout: HEALING_DEADLINE,
             keeps_files: true,
         }
@@ -130,7 +130,7 @@ impl RunOptions {
 
 /// Returns the simulated network's dialect for a run with payouts: the one set in the environment,
 /// or else one derived from the seed.
-pub fn dialect_of(seed: u64) -> Dialect {
+pub fn dialect_for_seed(seed: u64) -> Dialect {
     let drawn = seed / 10 % Dialect::ALL.len() as u64;
     environment::dialect().unwrap_or(Dialect::ALL[drawn as usize])
 }
@@ -151,11 +151,11 @@ pub struct Report {
 
 impl Report {
     /// Returns a one-line summary.
-    pub fn in_short(&self) -> String {
+    pub fn summary(&self) -> String {
         let (reads, writes, unknown) = self.register;
-        let Tally { accepted, refused, unknown: unknown_shares } = self.shares;
+        let Tally { accepted, rejected, unknown: unknown_shares } = self.shares;
         format!(
-            "{accepted} shares accepted, {refused} refused, {unknown_shares} unknown; {} payouts; \
+            "{accepted} shares accepted, {rejected} refused, {unknown_shares} unknown; {} payouts; \
              {reads} reads and {writes} writes, {unknown} of them unknown; {} violations",
             self.payouts,
             self.violations.len()
@@ -173,13 +173,13 @@ impl Report {
 /// Executes one run. On failure, the files of all processes are kept if `keeps_files` is set.
 ///
 /// Violations are returned in the report; an error means that the run could not be set up.
-pub async fn run(options: RunOptions, schedule: &Schedule, is_alone: bool) -> Result<Report> {
-    let timeline = Timeline::begin();
+pub async fn run(options: RunOptions, schedule: &Schedule, is_sequential: bool) -> Result<Report> {
+    let timeline = Timeline::start();
     let pool = ClusterPool::start(options.cluster.clone()).await?;
     timeline.note("the cluster is formed");
     let keeps_files = options.keeps_files;
     let run = Run { pool: pool.clone(), timeline, options };
-    let report = run.carry_out(schedule, is_alone).await;
+    let report = run.execute(schedule, is_sequential).await;
     let is_clean = report.as_ref().is_ok_and(|report| report.violations.is_empty());
     if keeps_files && !is_clean {
         pool.keep_files();
@@ -194,14 +194,14 @@ struct Run {
 }
 
 impl Run {
-    async fn carry_out(&self, schedule: &Schedule, is_alone: bool) -> Result<Report> {
+    async fn execute(&self, schedule: &Schedule, is_sequential: bool) -> Result<Report> {
         let network = &self.pool.network;
         network.control("produce_blocks", json!({"count": 2})).await?;
-        let nemesis = Nemesis::new(&self.pool, &self.timeline, is_alone);
+        let nemesis = Nemesis::new(&self.pool, &self.timeline, is_sequential);
         let tallies = Tallies::default();
         // On an idle chain and without load, so that no delay can make these shares stale.
         for fault in &schedule.shares {
-            self.record(nemesis.strike_share(*fault, &tallies).await);
+            self.record(nemesis.inject_share_fault(*fault, &tallies).await);
         }
         let mining = json!({"every_ms": FOREIGN_BLOCK_EVERY_MS,
             "ahead_ms": FOREIGN_CLOCK_AHEAD_MS});
@@ -217,23 +217,24 @@ impl Run {
             self.record(lane);
         }
         self.record(nemesis.heal().await);
-        self.expect_progress(&load, self.options.patience, "after everything was mended").await;
+        self.expect_progress(&load, self.options.recovery_timeout, "after everything was mended")
+            .await;
         if self.options.cluster.pool.hashing {
             self.record(self.wait_for_settled_block().await);
         }
-        let confirmations = self.impose_each(&nemesis, &schedule.partial, &load).await;
-        if is_alone {
+        let confirmations = self.check_partial_faults(&nemesis, &schedule.partial, &load).await;
+        if is_sequential {
             self.record(clients.wait_for_operations(OPERATIONS_MIN).await);
         }
 
-        let (history, complaints) = clients.stop().await;
-        for complaint in complaints {
-            self.record::<()>(Err(complaint));
+        let (history, errors) = clients.stop().await;
+        for error in errors {
+            self.record::<()>(Err(error));
         }
         let tallies = load.stop().await;
         self.timeline.note("miners and readers have stopped");
         let payouts = self.audit(&tallies).await;
-        self.judge_history(&history).await?;
+        self.check_history(&history).await?;
         Ok(Report {
             shares: tallies.total(),
             payouts: payouts.unwrap_or_default(),
@@ -243,11 +244,11 @@ impl Run {
         })
     }
 
-    async fn expect_progress(&self, load: &Load, patience: Duration, when: &str) {
-        match load.progresses(PROGRESS_SHARES, patience).await {
+    async fn expect_progress(&self, load: &Load, recovery_timeout: Duration, when: &str) {
+        match load.wait_for_shares(PROGRESS_SHARES, recovery_timeout).await {
             true => self.timeline.note(format_args!("shares count {when}")),
             false => self.timeline.violation(format_args!(
-                "{PROGRESS_SHARES} shares were not accepted within {patience:?} {when}"
+                "{PROGRESS_SHARES} shares were not accepted within {recovery_timeout:?} {when}"
             )),
         }
     }
@@ -255,7 +256,7 @@ impl Run {
     /// Keeps the miners running until a block is settled. Blocks are found by chance, and on a busy
     /// machine most of them arrive too late to be ordered.
     async fn wait_for_settled_block(&self) -> Result<()> {
-        wait::until("a block is settled", self.options.patience, || async {
+        wait::until("a block is settled", self.options.recovery_timeout, || async {
             for member in self.pool.running().await {
                 let pool = member.process.api("/api/v1/pool").await?;
                 if pool["totals"]["blocks_settled"].as_u64() > Some(0) {
@@ -267,15 +268,15 @@ impl Run {
         .await
     }
 
-    async fn judge_history(&self, history: &History) -> Result<()> {
+    async fn check_history(&self, history: &History) -> Result<()> {
         let checked = history.clone();
-        let verdict = tokio::task::spawn_blocking(move || checked.check());
-        match verdict.await.context("check the history")? {
-            Verdict::Linearizable => {}
-            Verdict::Violated(history) => self
+        let result = tokio::task::spawn_blocking(move || checked.check());
+        match result.await.context("check the history")? {
+            Linearizability::Linearizable => {}
+            Linearizability::Violated(history) => self
                 .timeline
                 .violation(format_args!("reads and writes are not linearizable:\n{history}")),
-            Verdict::Undecided => {
+            Linearizability::Undecided => {
                 self.timeline.violation("the search for an order of reads and writes took too long")
             }
         }

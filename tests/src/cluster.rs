@@ -6,7 +6,7 @@
 mod clock;
 mod commands;
 mod crash;
-mod inside;
+mod in_process;
 mod member;
 mod strays;
 
@@ -24,7 +24,7 @@ use tempfile::TempDir;
 use crate::devnet::SimulatedNetwork;
 use crate::hosts::Hosts;
 use crate::processes::{DEADLINE, PoolOptions};
-use crate::proxy::Ways;
+use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
@@ -102,7 +102,7 @@ pub struct ClusterPool {
     members: Mutex<BTreeMap<u64, Arc<Member>>>,
     pub network: SimulatedNetwork,
     /// The links between the nodes.
-    pub ways: Ways,
+    pub links: Links,
     options: ClusterOptions,
     next_id: AtomicU64,
     directory: Mutex<TempDir>,
@@ -118,7 +118,7 @@ impl ClusterPool {
         let pool = Arc::new(Self {
             members: Mutex::default(),
             network,
-            ways: Ways::new(options.seed),
+            links: Links::new(options.seed),
             next_id: AtomicU64::new(1),
             directory: Mutex::new(directory),
             root,
@@ -132,34 +132,35 @@ impl ClusterPool {
     }
 
     async fn form(&self) -> Result<()> {
-        self.make_authority().await?;
-        let mut founders = Vec::new();
+        self.create_ca().await?;
+        let mut initial_members = Vec::new();
         for _ in 0..self.options.nodes {
-            founders.push(self.prepare_member().await?);
+            initial_members.push(self.prepare_member().await?);
         }
-        let fronts: Vec<SocketAddr> = founders.iter().map(|member| member.address()).collect();
-        for member in &founders {
-            member.write_configuration(&self.options, &self.network, &fronts)?;
+        let addresses: Vec<SocketAddr> =
+            initial_members.iter().map(|member| member.address()).collect();
+        for member in &initial_members {
+            member.write_configuration(&self.options, &self.network, &addresses)?;
         }
-        try_join_all(founders.iter().map(|member| member.process.start(&[]))).await?;
-        for member in &founders {
+        try_join_all(initial_members.iter().map(|member| member.process.start(&[]))).await?;
+        for member in &initial_members {
             self.lock().insert(member.id, member.clone());
         }
-        self.found(&founders[0]).await?;
+        self.bootstrap(&initial_members[0]).await?;
         let mut ids = Vec::new();
-        for member in &founders[1..] {
+        for member in &initial_members[1..] {
             let (id, address) = (member.id.to_string(), member.address().to_string());
-            self.insist(&["add"], &[&id, &address]).await?;
+            self.retry_command(&["add"], &[&id, &address]).await?;
             ids.push(id);
         }
         let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
         if !ids.is_empty() {
-            self.insist(&["promote"], &ids).await?;
+            self.retry_command(&["promote"], &ids).await?;
         }
         self.wait_healthy(HEALING_DEADLINE).await?;
-        let founders = &founders;
+        let initial_members = &initial_members;
         wait::until("every node serves miners", DEADLINE, || async move {
-            let mut all = founders.iter();
+            let mut all = initial_members.iter();
             Ok(all.all(|member| member.process.stratum().is_some()).then_some(()))
         })
         .await
@@ -167,7 +168,7 @@ impl ClusterPool {
 
     /// Creates and starts another node with its certificates and configuration. It is not yet a
     /// member and waits to be added.
-    pub async fn start_newcomer(&self) -> Result<Arc<Member>> {
+    pub async fn start_new_node(&self) -> Result<Arc<Member>> {
         let member = self.prepare_member().await?;
         self.write_configuration(&member)?;
         member.process.start(&[]).await?;
@@ -177,8 +178,8 @@ impl ClusterPool {
 
     /// Writes the configuration of a stopped node, with the current members as its peers.
     pub fn write_configuration(&self, member: &Member) -> Result<()> {
-        let present = self.members();
-        let peers: Vec<SocketAddr> = present.iter().map(|member| member.address()).collect();
+        let members = self.members();
+        let peers: Vec<SocketAddr> = members.iter().map(|member| member.address()).collect();
         member.write_configuration(&self.options, &self.network, &peers)
     }
 
@@ -186,9 +187,9 @@ impl ClusterPool {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         // One size-limited disk is enough; the other nodes use the machine's real disk.
         let has_limited_disk = id == self.options.nodes && !self.options.is_plain;
-        let member = Member::new(id, &self.root, &self.options, &self.ways, has_limited_disk);
+        let member = Member::new(id, &self.root, &self.options, &self.links, has_limited_disk);
         let member = Arc::new(member.await?);
-        self.issue(&member).await?;
+        self.issue_certificate(&member).await?;
         Ok(member)
     }
 
@@ -228,10 +229,10 @@ impl ClusterPool {
     pub async fn leader_now(&self) -> Option<u64> {
         let mut newest: (u64, Option<u64>) = (0, None);
         for member in self.running().await {
-            let Ok(answer) = member.process.api("/api/v1/pool").await else {
+            let Ok(response) = member.process.api("/api/v1/pool").await else {
                 continue;
             };
-            let node = &answer["node"];
+            let node = &response["node"];
             let (term, leader) = (node["term"].as_u64()?, node["leader_id"].as_u64());
             // A known leader outranks none in the same term, but not in a later one.
             newest = newest.max((term, leader));
@@ -242,10 +243,10 @@ impl ClusterPool {
     /// Checks that the proxies could attribute every connection to a node.
     pub fn check_links(&self) -> Result<()> {
         for member in self.members() {
-            let strangers = member.strangers();
+            let unknown_connections = member.unknown_connections();
             ensure!(
-                strangers == 0,
-                "{strangers} connections to node {} came from no node's address",
+                unknown_connections == 0,
+                "{unknown_connections} connections to node {} came from no node's address",
                 member.id
             );
         }

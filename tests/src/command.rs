@@ -14,9 +14,9 @@ use crate::node::NodeProcess;
 use crate::processes::{executable, strings};
 
 /// Runs `raftpool` and returns its output, regardless of the exit status.
-pub fn run<Word: AsRef<OsStr>>(words: &[Word]) -> Result<Output> {
+pub fn run<Arg: AsRef<OsStr>>(args: &[Arg]) -> Result<Output> {
     Command::new(executable()?)
-        .args(words)
+        .args(args)
         .env("SUDO_USER", "otto")
         .stdin(Stdio::null())
         .output()
@@ -24,23 +24,23 @@ pub fn run<Word: AsRef<OsStr>>(words: &[Word]) -> Result<Output> {
 }
 
 /// Runs a command that must succeed, and returns its stdout.
-pub fn tell<Word: AsRef<OsStr> + Debug>(words: &[Word]) -> Result<String> {
-    let output = run(words)?;
-    ensure!(output.status.success(), "{}", account(words, &output));
+pub fn run_cli<Arg: AsRef<OsStr> + Debug>(args: &[Arg]) -> Result<String> {
+    let output = run(args)?;
+    ensure!(output.status.success(), "{}", describe_output(args, &output));
     Ok(String::from_utf8(output.stdout)?)
 }
 
 /// Runs a command that must exit with code 1, and returns its stderr.
-pub fn refusal<Word: AsRef<OsStr> + Debug>(words: &[Word]) -> Result<String> {
-    let output = run(words)?;
-    let is_refused = output.status.code() == Some(1);
-    ensure!(is_refused, "{}", account(words, &output));
+pub fn cli_error<Arg: AsRef<OsStr> + Debug>(args: &[Arg]) -> Result<String> {
+    let output = run(args)?;
+    let is_rejected = output.status.code() == Some(1);
+    ensure!(is_rejected, "{}", describe_output(args, &output));
     Ok(String::from_utf8(output.stderr)?)
 }
 
 /// Checks that `text` contains `expected`.
-pub fn holds(text: &str, what: &str) -> Result<()> {
-    ensure!(text.contains(what), "`{what}` is not in: {text}");
+pub fn ensure_contains(text: &str, expected: &str) -> Result<()> {
+    ensure!(text.contains(expected), "`{expected}` is not in: {text}");
     Ok(())
 }
 
@@ -48,39 +48,39 @@ pub fn holds(text: &str, what: &str) -> Result<()> {
 /// `command` and `options`.
 impl NodeProcess {
     /// Runs a command that must succeed, and returns its stdout.
-    pub fn tell(&self, command: &[&str], options: &[&str]) -> Result<String> {
-        tell(&self.words(command, options))
+    pub fn run_cli(&self, command: &[&str], options: &[&str]) -> Result<String> {
+        run_cli(&self.args(command, options))
     }
 
     /// Runs a command with `--output json` and parses its stdout.
-    pub fn tell_json(&self, command: &[&str], options: &[&str]) -> Result<Value> {
+    pub fn run_cli_json(&self, command: &[&str], options: &[&str]) -> Result<Value> {
         let options = [options, &["--output", "json"]].concat();
-        Ok(serde_json::from_str(&self.tell(command, &options)?)?)
+        Ok(serde_json::from_str(&self.run_cli(command, &options)?)?)
     }
 
     /// Runs a command that must exit with code 1, and returns its stderr.
-    pub fn refusal(&self, command: &[&str], options: &[&str]) -> Result<String> {
-        refusal(&self.words(command, options))
+    pub fn cli_error(&self, command: &[&str], options: &[&str]) -> Result<String> {
+        cli_error(&self.args(command, options))
     }
 
     /// Adds `lines` to `[settings]` in the node's configuration, runs `pool apply`, and returns its
     /// stdout.
-    pub fn apply(&self, lines: &str) -> Result<String> {
+    pub fn apply_settings(&self, lines: &str) -> Result<String> {
         let file = std::fs::read_to_string(self.config_file())?;
         let changed = file.replace("[settings]", &format!("[settings]\n{lines}"));
         std::fs::write(self.config_file(), changed)?;
-        self.tell(&["pool", "apply"], &["--yes"])
+        self.run_cli(&["pool", "apply"], &["--yes"])
     }
 
-    fn words(&self, command: &[&str], options: &[&str]) -> Vec<String> {
+    fn args(&self, command: &[&str], options: &[&str]) -> Vec<String> {
         let config = self.config_file().display().to_string();
         strings(&[command, &[&config], options].concat())
     }
 }
 
 /// Formats a command's exit status and output for an error message.
-fn account(words: &[impl Debug], output: &Output) -> String {
+fn describe_output(args: &[impl Debug], output: &Output) -> String {
     let errors = String::from_utf8_lossy(&output.stderr);
     let printed = String::from_utf8_lossy(&output.stdout);
-    format!("raftpool {words:?}: {}: {errors}{printed}", output.status)
+    format!("raftpool {args:?}: {}: {errors}{printed}", output.status)
 }

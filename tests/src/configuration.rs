@@ -35,10 +35,14 @@ pub struct MemberSettings {
 }
 
 /// Returns the configuration of a standalone node.
-pub fn alone(options: &PoolOptions, network: &DevnetAddresses, password_file: &Path) -> String {
-    let node = format!("data_directory = \"data\"\n{}", draining(options));
-    common(options, network, password_file, None, 1).replace(NODE, &node)
-        + &further(options, password_file)
+pub fn standalone(
+    options: &PoolOptions,
+    network: &DevnetAddresses,
+    password_file: &Path,
+) -> String {
+    let node = format!("data_directory = \"data\"\n{}", drain_settings(options));
+    common(options, network, password_file, None, 1).replace(NODE_PLACEHOLDER, &node)
+        + &extra_sections(options, password_file)
 }
 
 /// Returns the configuration of a cluster member, whose certificates are next to the file.
@@ -52,7 +56,7 @@ pub fn member(
         "id = {}\ndata_directory = \"{}\"\n{}",
         settings.node_id,
         settings.data_directory,
-        draining(options)
+        drain_settings(options)
     );
     let peers: Vec<String> = settings.peers.iter().map(ToString::to_string).collect();
     let cluster = format!(
@@ -76,10 +80,11 @@ log_entries_kept = {kept}
         snapshot = settings.snapshot_entries,
         kept = settings.log_entries_kept,
     );
-    common(options, network, password_file, settings.ip(), settings.node_id).replace(NODE, &node)
+    common(options, network, password_file, settings.ip(), settings.node_id)
+        .replace(NODE_PLACEHOLDER, &node)
         + &cluster
         + &dns(options, settings)
-        + &further(options, password_file)
+        + &extra_sections(options, password_file)
 }
 
 /// Returns the `[accounts]` and `[panel]` sections.
@@ -91,7 +96,7 @@ pub fn accounts(key_file: &Path) -> String {
     )
 }
 
-fn further(options: &PoolOptions, password_file: &Path) -> String {
+fn extra_sections(options: &PoolOptions, password_file: &Path) -> String {
     match options.has_accounts {
         true => accounts(&password_file.with_file_name(KEY_FILE)) + &options.sections,
         false => options.sections.clone(),
@@ -99,7 +104,7 @@ fn further(options: &PoolOptions, password_file: &Path) -> String {
 }
 
 /// Returns drain timings that are short enough for tests but still observable.
-fn draining(options: &PoolOptions) -> String {
+fn drain_settings(options: &PoolOptions) -> String {
     format!(
         "drain_wait_ms = 500\ndrain_over_ms = 500\nstop_wait_ms = {}\nstop_over_ms = 500\n",
         options.stop_wait_ms
@@ -146,7 +151,7 @@ fn dns(options: &PoolOptions, settings: &MemberSettings) -> String {
 }
 
 /// Placeholder for the keys of `[node]`.
-const NODE: &str = "#node\n";
+const NODE_PLACEHOLDER: &str = "#node\n";
 
 fn common(
     options: &PoolOptions,
@@ -155,14 +160,14 @@ fn common(
     ip: Option<IpAddr>,
     node_id: u64,
 ) -> String {
-    let (daemon, wallet) = network.of_node(node_id);
+    let (daemon, wallet) = network.urls_for_node(node_id);
     format!(
         r#"
 [pool]
 network = "devnet"
 address = "{pool}"
 [node]
-{NODE}[daemon]
+{NODE_PLACEHOLDER}[daemon]
 urls = ["{daemon}"]
 timeout_ms = 2000
 template_poll_ms = 200

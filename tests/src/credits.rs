@@ -20,7 +20,7 @@ use raftpool_ledger::testing::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
-use raftpool_payout::PayoutParts;
+use raftpool_payout::PayoutDeps;
 use raftpool_xelis_payout::XelisPayouts;
 
 use crate::processes::MINERS;
@@ -30,7 +30,7 @@ pub const SUNDAY: u64 = 20_002;
 /// Value of a share of weight 1 before its 2% fee.
 pub const SHARE_ATOMIC: u64 = 2_500_000;
 /// The operator's deposit into the bonus pool.
-pub const POT_ATOMIC: u64 = 10_000_007;
+pub const BONUS_POOL_ATOMIC: u64 = 10_000_007;
 
 /// Returns noon of `day`, early enough that no test runs past midnight.
 pub fn noon_ms(day: u64) -> u64 {
@@ -38,7 +38,7 @@ pub fn noon_ms(day: u64) -> u64 {
 }
 
 /// Creates a PPS share. Each unit of weight equals 1.6 hashes per second over 30 days.
-pub fn paid_share(miner: &str, weight: u64) -> Share {
+pub fn pps_share(miner: &str, weight: u64) -> Share {
     Share {
         scheme: Scheme::Pps.into(),
         expected_reward_atomic: 64 * SHARE_ATOMIC,
@@ -89,7 +89,7 @@ impl Writer {
         let outcome = self.cluster.propose(command).await?.outcome;
         let is_done = match &outcome {
             Outcome::Rejected(_) | Outcome::AlreadyCredited => false,
-            Outcome::SharesCredited { refused, .. } => refused.is_empty(),
+            Outcome::SharesCredited { rejected, .. } => rejected.is_empty(),
             _ => true,
         };
         ensure!(is_done, "{outcome:?}");
@@ -97,7 +97,7 @@ impl Writer {
     }
 
     /// Credits a batch of shares under a node id that no cluster uses.
-    pub async fn book(&self, shares: Vec<Share>) -> Result<()> {
+    pub async fn credit_shares(&self, shares: Vec<Share>) -> Result<()> {
         let batch = BatchId {
             node_id: 99,
             epoch: 1,
@@ -110,7 +110,7 @@ impl Writer {
     /// Enables PPS with a rebate of 10%, or 25% from 4 hashes per second. Of the remaining fee, 20%
     /// goes to the referrer and 10% to a weekly bonus pool. Also completes yesterday's run, which
     /// has nothing to credit.
-    pub async fn offer(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
+    pub async fn enable_incentives(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
         let tier = |hashrate_min, rebate_bps| FeeTier { hashrate_min, days_min: 1, rebate_bps };
         let incentives = Incentives {
             tiers: vec![tier(0, 1_000), tier(4, 2_500)],
@@ -126,7 +126,7 @@ impl Writer {
                 ..settings
             }),
             move_funds(Account::Deposits, Account::Reserve, reserve_atomic),
-            move_funds(Account::Deposits, Account::Bonus, POT_ATOMIC),
+            move_funds(Account::Deposits, Account::Bonus, BONUS_POOL_ATOMIC),
         ] {
             self.propose(body).await?;
         }
@@ -137,22 +137,22 @@ impl Writer {
     }
 
     /// Creates a user whose commissions go to `payee`, and binds `miner` to its referral code.
-    pub async fn refer(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
+    pub async fn add_referral(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
         // Used as the user name, session and referral code.
-        let word = format!("referrer{user_id}");
-        let (code, hash) = (word.clone(), session_hash(&word));
+        let name = format!("referrer{user_id}");
+        let (code, hash) = (name.clone(), session_hash(&name));
         let referrer = SetReferrer { code, payee: payee.into() };
         let binding = ChangeByOwner {
             miner: miner.into(),
             session_hash: hash.to_vec(),
-            referral_code: word.clone(),
+            referral_code: name.clone(),
             ..ChangeByOwner::default()
         };
         for body in [
-            create_user(user_id, &word, Role::default()),
-            log_in(user_id, CredentialKind::Session, &word),
-            follow_address(&word, payee),
-            as_user(&word, Change::SetReferrer(referrer)),
+            create_user(user_id, &name, Role::default()),
+            log_in(user_id, CredentialKind::Session, &name),
+            follow_address(&name, payee),
+            as_user(&name, Change::SetReferrer(referrer)),
             Body::OpenOwnerSession(OpenOwnerSession {
                 miner: miner.into(),
                 session_hash: hash.to_vec(),
@@ -168,8 +168,8 @@ impl Writer {
 
     /// Returns dependencies for the leader's loops that use this ledger and clock, with no wallet
     /// or daemon.
-    pub fn payout_parts(self: &Arc<Self>) -> Result<PayoutParts> {
-        Ok(PayoutParts {
+    pub fn payout_deps(self: &Arc<Self>) -> Result<PayoutDeps> {
+        Ok(PayoutDeps {
             cluster: self.cluster.clone(),
             clock: self.clone(),
             coin: XelisPayouts {

@@ -34,7 +34,7 @@ impl SimulatedNetwork {
             crate::tls::write_certificate(directory)?;
         }
         if options.has_accounts {
-            crate::account::make_key(directory)?;
+            crate::account::create_key_file(directory)?;
         }
         let mut arguments = strings(&[
             "devnet",
@@ -76,7 +76,7 @@ impl SimulatedNetwork {
     }
 
     /// Advances the time to `time_ms`, and produces blocks until one with that time is stable.
-    pub async fn pass_to(&self, time_ms: u64) -> Result<()> {
+    pub async fn advance_time(&self, time_ms: u64) -> Result<()> {
         let offset_ms = time_ms.cast_signed() - now_ms().cast_signed();
         write_clock_file(&self.clock_file(), offset_ms)?;
         let blocks = json!({"count": self.stable_depth + 2});
@@ -86,9 +86,9 @@ impl SimulatedNetwork {
     /// Sends a request to the network's control endpoint.
     pub async fn control(&self, action: &str, body: Value) -> Result<Value> {
         let url = format!("{}/control/{action}", self.addresses.control);
-        let answer = self.http.post(url).json(&body).send().await?;
-        let status = answer.status();
-        let text = answer.text().await?;
+        let response = self.http.post(url).json(&body).send().await?;
+        let status = response.status();
+        let text = response.text().await?;
         if !status.is_success() {
             bail!("control {action} {body}: {status} {text}");
         }
@@ -116,8 +116,8 @@ impl SimulatedNetwork {
     /// Returns the full state of the network, which is the oracle of the payout tests.
     pub async fn state(&self) -> Result<Value> {
         let url = format!("{}/control/state", self.addresses.control);
-        let answer = self.http.get(url).send().await?;
-        Ok(answer.error_for_status()?.json().await?)
+        let response = self.http.get(url).send().await?;
+        Ok(response.error_for_status()?.json().await?)
     }
 
     /// Returns whether the first daemon has the block.
@@ -125,9 +125,9 @@ impl SimulatedNetwork {
         let call = json!({"jsonrpc": "2.0", "id": 1, "method": "get_block_by_hash",
             "params": {"hash": hash}});
         let url = format!("{}/json_rpc", self.addresses.daemon);
-        let answer = self.http.post(url).json(&call).send().await?;
-        let answer: Value = answer.error_for_status()?.json().await?;
-        Ok(answer["result"]["hash"] == json!(hash))
+        let response = self.http.post(url).json(&call).send().await?;
+        let response: Value = response.error_for_status()?.json().await?;
+        Ok(response["result"]["hash"] == json!(hash))
     }
 
     /// Returns the process's output.

@@ -13,7 +13,7 @@ use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 const SIZE: &std::ffi::CStr = c"size=512m,mode=0700";
 /// The file that takes up the remaining space.
 const BALLAST: &str = "ballast";
-const PIECE_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
 /// A mounted disk of limited size. Dropping it unmounts it and discards its contents.
 #[derive(Debug)]
@@ -36,10 +36,10 @@ impl LimitedDisk {
     /// then truncates its files.
     pub fn fill(&self) -> io::Result<()> {
         let mut ballast = File::options().create(true).append(true).open(self.ballast())?;
-        let mut bytes = PIECE_BYTES;
-        let piece = vec![0; PIECE_BYTES];
+        let mut bytes = CHUNK_BYTES;
+        let chunk = vec![0; CHUNK_BYTES];
         while bytes > 0 {
-            match ballast.write(&piece[..bytes]) {
+            match ballast.write(&chunk[..bytes]) {
                 Ok(_) => {}
                 Err(error) if error.kind() == ErrorKind::StorageFull => bytes /= 2,
                 Err(error) => return Err(error),
@@ -57,7 +57,7 @@ impl LimitedDisk {
     }
 
     /// Removes the ballast.
-    pub fn relieve(&self) -> io::Result<()> {
+    pub fn free_space(&self) -> io::Result<()> {
         match std::fs::remove_file(self.ballast()) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -83,16 +83,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_takes_nothing_and_a_relieved_one_does() -> Result<()> {
+    fn writes_fail_while_disk_is_full() -> Result<()> {
         let directory = tempfile::tempdir()?;
         let Some(disk) = LimitedDisk::mount(directory.path())? else {
             return crate::environment::skip("this user may not mount a file system");
         };
         let file = directory.path().join("file");
         disk.fill()?;
-        let refused = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
-        assert_eq!(refused, Err(ErrorKind::StorageFull));
-        disk.relieve()?;
+        let result = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
+        assert_eq!(result, Err(ErrorKind::StorageFull));
+        disk.free_space()?;
         std::fs::write(&file, [1; 10_000])?;
         drop(disk);
         assert!(!file.exists(), "still mounted");

@@ -19,10 +19,10 @@ pub fn dialect() -> Option<Dialect> {
 }
 
 /// Parses a numeric environment variable, or returns `default` if it is unset.
-pub fn number(variable: &str, usual: u64) -> Result<u64> {
+pub fn number(variable: &str, default: u64) -> Result<u64> {
     match std::env::var(variable) {
         Ok(text) => text.parse().with_context(|| format!("{variable} is a number")),
-        Err(_) => Ok(usual),
+        Err(_) => Ok(default),
     }
 }
 

@@ -8,7 +8,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CreditMiners, Settings, Share};
 use raftpool_ledger::testing::{distribute_block, record_block, sample_share, settle_block};
 
-use crate::credits::{Writer, noon_ms, paid_share};
+use crate::credits::{Writer, noon_ms, pps_share};
 use crate::processes::MINERS;
 
 /// 1 January 2024.
@@ -47,16 +47,16 @@ impl History {
         (miners, blocks_per_day): (u64, u64),
     ) -> Result<Self> {
         let writer = Writer::new(cluster, first_day);
-        writer.offer(settings, RESERVE_ATOMIC).await?;
+        writer.enable_incentives(settings, RESERVE_ATOMIC).await?;
         Ok(Self { writer, day: first_day, miners, blocks_per_day, blocks: 0 })
     }
 
     /// Writes the next `days` days.
-    pub async fn pass(&mut self, days: u64) -> Result<()> {
+    pub async fn advance_days(&mut self, days: u64) -> Result<()> {
         for _ in 0..days {
             self.credit_at(noon_ms(self.day)).await?;
             let day = self.day;
-            self.book(|miner| paid_share(&address(miner), 1 + (miner + day) % 5)).await?;
+            self.credit_shares(|miner| pps_share(&address(miner), 1 + (miner + day) % 5)).await?;
             for _ in 0..self.blocks_per_day {
                 self.find_block().await?;
             }
@@ -81,7 +81,7 @@ impl History {
             let difficulty = unit * (1 + (miner + number) % 3);
             sample_share(&address(miner), difficulty, NETWORK_DIFFICULTY)
         };
-        self.book(share).await?;
+        self.credit_shares(share).await?;
         let mut hash = [1; 32];
         hash[..8].copy_from_slice(&number.to_be_bytes());
         let writer = &self.writer;
@@ -93,10 +93,10 @@ impl History {
         Ok(())
     }
 
-    async fn book(&self, share: impl Fn(u64) -> Share) -> Result<()> {
+    async fn credit_shares(&self, share: impl Fn(u64) -> Share) -> Result<()> {
         let shares = Vec::from_iter((0..self.miners).map(share));
         for batch in shares.chunks(SHARES_PER_BATCH) {
-            self.writer.book(batch.to_vec()).await?;
+            self.writer.credit_shares(batch.to_vec()).await?;
         }
         Ok(())
     }

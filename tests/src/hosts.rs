@@ -27,7 +27,7 @@ pub const PROGRAM: &str = "/usr/sbin/ip";
 /// Result of trying to enter the bridge's namespace.
 enum Entry {
     /// This process is inside the namespace and should run the scenario.
-    Among(Hosts),
+    Inside(Hosts),
     /// The test was re-executed inside the namespace and passed.
     Passed,
     /// This user is not permitted to create namespaces.
@@ -45,24 +45,25 @@ pub struct Host {
 /// namespace, and runs `scenario` there.
 ///
 /// The test is [skipped](environment::skip) if this user is not permitted to create hosts.
-pub fn among<Story, Told>(test: &str, count: u8, story: Story) -> Result<()>
+pub fn in_namespace<F, Fut>(test: &str, count: u8, scenario: F) -> Result<()>
 where
-    Story: FnOnce(Hosts) -> Told,
-    Told: Future<Output = Result<()>>,
+    F: FnOnce(Hosts) -> Fut,
+    Fut: Future<Output = Result<()>>,
 {
     match enter(test, count)? {
         Entry::Passed => Ok(()),
         Entry::NotAllowed => environment::skip("this user may not create network namespaces"),
-        Entry::Among(hosts) => {
-            tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(story(hosts))
-        }
+        Entry::Inside(hosts) => tokio::runtime::Builder::new_multi_thread()
+            .enable_all()
+            .build()?
+            .block_on(scenario(hosts)),
     }
 }
 
 fn enter(test: &str, count: u8) -> Result<Entry> {
-    if let Ok(told) = std::env::var(HOSTS_VARIABLE) {
-        let (prefix, count) = told.rsplit_once(' ').context("a prefix and a count")?;
-        return Ok(Entry::Among(Hosts { prefix: prefix.into(), count: count.parse()? }));
+    if let Ok(value) = std::env::var(HOSTS_VARIABLE) {
+        let (prefix, count) = value.rsplit_once(' ').context("a prefix and a count")?;
+        return Ok(Entry::Inside(Hosts { prefix: prefix.into(), count: count.parse()? }));
     }
     // A name that matches no test would pass without running anything.
     let program = std::env::current_exe().context("this test's program")?;
@@ -70,11 +71,11 @@ fn enter(test: &str, count: u8) -> Result<Entry> {
     let listed = list.args([test, "--exact", "--list"]).output()?.stdout;
     ensure!(listed.starts_with(test.as_bytes()), "no test is named {test}");
     let hosts = Hosts { prefix: format!("raftpool-{}", std::process::id()), count };
-    let Some(_made) = Made::new(&hosts)? else {
+    let Some(_guard) = NamespaceGuard::new(&hosts)? else {
         return Ok(Entry::NotAllowed);
     };
     let status = Command::new(PROGRAM)
-        .args(["netns", "exec", &hosts.street()])
+        .args(["netns", "exec", &hosts.bridge_namespace()])
         .arg(program)
         .args([test, "--exact", "--nocapture"])
         .env(HOSTS_VARIABLE, format!("{} {count}", hosts.prefix))
@@ -117,50 +118,50 @@ impl Hosts {
         ip(&["link", "set", &port(number), "up"]).map(drop)
     }
 
-    fn street(&self) -> String {
+    fn bridge_namespace(&self) -> String {
         format!("{}-street", self.prefix)
     }
 }
 
 /// Deletes the namespaces on drop.
-struct Made<'hosts>(&'hosts Hosts);
+struct NamespaceGuard<'hosts>(&'hosts Hosts);
 
-impl<'hosts> Made<'hosts> {
+impl<'hosts> NamespaceGuard<'hosts> {
     fn new(hosts: &'hosts Hosts) -> Result<Option<Self>> {
-        let street = hosts.street();
-        let first = run_ip(&["netns", "add", &street])?;
+        let bridge_namespace = hosts.bridge_namespace();
+        let first = run_ip(&["netns", "add", &bridge_namespace])?;
         if !first.status.success() {
             println!("no hosts: {}", String::from_utf8_lossy(&first.stderr));
             return Ok(None);
         }
         // From here on, the guard cleans up on any error.
-        let made = Self(hosts);
-        let among = ["-n", &street];
+        let guard = Self(hosts);
+        let in_namespace = ["-n", &bridge_namespace];
         let own = format!("{}/24", hosts.own_ip());
-        let street_has = |words: &[&str]| ip(&[&among, words].concat());
-        street_has(&["link", "set", "lo", "up"])?;
-        street_has(&["link", "add", "bridge", "type", "bridge"])?;
-        street_has(&["addr", "add", &own, "dev", "bridge"])?;
-        street_has(&["link", "set", "bridge", "up"])?;
+        let ip_on_bridge = |args: &[&str]| ip(&[&in_namespace, args].concat());
+        ip_on_bridge(&["link", "set", "lo", "up"])?;
+        ip_on_bridge(&["link", "add", "bridge", "type", "bridge"])?;
+        ip_on_bridge(&["addr", "add", &own, "dev", "bridge"])?;
+        ip_on_bridge(&["link", "set", "bridge", "up"])?;
         for number in 1..=u64::from(hosts.count) {
             let Host { namespace, ip: own } = hosts.host(number);
             let (port, own) = (port(number), format!("{own}/24"));
             ip(&["netns", "add", &namespace])?;
             let ends = ["link", "add", &port, "type", "veth", "peer", "name", "eth0"];
-            street_has(&[&ends[..], &["netns", &namespace]].concat())?;
-            street_has(&["link", "set", &port, "master", "bridge", "up"])?;
+            ip_on_bridge(&[&ends[..], &["netns", &namespace]].concat())?;
+            ip_on_bridge(&["link", "set", &port, "master", "bridge", "up"])?;
             ip(&["-n", &namespace, "addr", "add", &own, "dev", "eth0"])?;
             ip(&["-n", &namespace, "link", "set", "eth0", "up"])?;
             ip(&["-n", &namespace, "link", "set", "lo", "up"])?;
         }
-        Ok(Some(made))
+        Ok(Some(guard))
     }
 }
 
-impl Drop for Made<'_> {
+impl Drop for NamespaceGuard<'_> {
     fn drop(&mut self) {
         let hosts = (1..=u64::from(self.0.count)).map(|number| self.0.host(number).namespace);
-        for namespace in hosts.chain([self.0.street()]) {
+        for namespace in hosts.chain([self.0.bridge_namespace()]) {
             // Some may not exist if creation failed partway.
             let _ = run_ip(&["netns", "del", &namespace]);
         }
@@ -172,15 +173,15 @@ fn port(number: u64) -> String {
     format!("port{number}")
 }
 
-fn ip(words: &[&str]) -> Result<Output> {
-    let output = run_ip(words)?;
+fn ip(args: &[&str]) -> Result<Output> {
+    let output = run_ip(args)?;
     if output.status.success() {
         return Ok(output);
     }
-    bail!("ip {words:?}: {}", String::from_utf8_lossy(&output.stderr))
+    bail!("ip {args:?}: {}", String::from_utf8_lossy(&output.stderr))
 }
 
-fn run_ip(words: &[&str]) -> Result<Output> {
-    let output = Command::new(PROGRAM).args(words).output();
+fn run_ip(args: &[&str]) -> Result<Output> {
+    let output = Command::new(PROGRAM).args(args).output();
     output.context("run ip, of Debian's package iproute2")
 }

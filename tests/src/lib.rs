@@ -34,7 +34,7 @@ pub mod tls;
 
 pub mod acme;
 
-pub mod names;
+pub mod dns_client;
 
 pub mod hosts;
 
@@ -42,7 +42,7 @@ pub mod prometheus;
 
 pub mod s3;
 
-pub mod story;
+pub mod scenario;
 
 pub mod credits;
 

@@ -18,54 +18,54 @@ use crate::account::PASSWORD;
 pub const SOURCES: u8 = 100;
 /// Number of legitimate users. Each tries once from its own address, one second after the previous
 /// one.
-const PEOPLE: u8 = 20;
+const USERS: u8 = 20;
 /// How long the flood runs before the first legitimate login.
-const LEAD: Duration = Duration::from_secs(5);
+const FLOOD_LEAD_TIME: Duration = Duration::from_secs(5);
 /// The account that legitimate users log in to.
 pub const NAME: &str = "person";
 
 /// Returns a summary of how many legitimate logins succeeded at the first attempt during a flood,
 /// and their latency.
-pub async fn people_beside_storm(api: SocketAddr) -> Result<String> {
-    let tries = AtomicU64::new(0);
+pub async fn logins_during_flood(api: SocketAddr) -> Result<String> {
+    let attempts = AtomicU64::new(0);
     tokio::select! {
-        told = people(api) => told,
-        Err(error) = storm(api, &tries) => Err(error),
+        summary = legitimate_logins(api) => summary,
+        Err(error) = login_flood(api, &attempts) => Err(error),
     }
 }
 
-async fn people(api: SocketAddr) -> Result<String> {
-    let person = async |(second, client): (u64, Client)| {
-        tokio::time::sleep(LEAD + Duration::from_secs(second)).await;
+async fn legitimate_logins(api: SocketAddr) -> Result<String> {
+    let attempt = async |(second, client): (u64, Client)| {
+        tokio::time::sleep(FLOOD_LEAD_TIME + Duration::from_secs(second)).await;
         let began = Instant::now();
         let status = log_in(&client, api, NAME.into(), PASSWORD).await?;
         ensure!([201, 429].contains(&status), "a person was answered with {status}");
         Ok((status == 201).then(|| began.elapsed()))
     };
-    let took = try_join_all((0..).zip(clients(2, PEOPLE)?).map(person)).await?;
-    let mut took: Vec<Duration> = took.into_iter().flatten().collect();
-    took.sort();
-    let times = took.last().map_or_else(String::new, |longest| {
-        format!("; median {:.1?}, longest {longest:.1?}", took[took.len() / 2])
+    let latencies = try_join_all((0..).zip(clients(2, USERS)?).map(attempt)).await?;
+    let mut latencies: Vec<Duration> = latencies.into_iter().flatten().collect();
+    latencies.sort();
+    let times = latencies.last().map_or_else(String::new, |longest| {
+        format!("; median {:.1?}, longest {longest:.1?}", latencies[latencies.len() / 2])
     });
-    Ok(format!("{} of {PEOPLE} people got in at the first try{times}", took.len()))
+    Ok(format!("{} of {USERS} people got in at the first try{times}", latencies.len()))
 }
 
 /// Sends failing logins at a fixed rate, without waiting for earlier responses. Returns only on an
 /// error or an unexpected response.
-pub async fn storm(api: SocketAddr, tries: &AtomicU64) -> Result<Infallible> {
+pub async fn login_flood(api: SocketAddr, attempts: &AtomicU64) -> Result<Infallible> {
     let clients = clients(1, SOURCES)?;
     let mut ticks = tokio::time::interval(Duration::from_secs(1) / u32::from(SOURCES));
-    let mut open = FuturesUnordered::new();
+    let mut pending = FuturesUnordered::new();
     loop {
         tokio::select! {
             _ = ticks.tick() => {
-                let number = tries.fetch_add(1, Ordering::Relaxed) as usize;
+                let number = attempts.fetch_add(1, Ordering::Relaxed) as usize;
                 let (client, name) = (&clients[number % clients.len()], format!("guess-{number}"));
-                open.push(log_in(client, api, name, "not the right one"));
+                pending.push(log_in(client, api, name, "not the right one"));
             }
-            Some(answer) = open.next() => {
-                let status = answer?;
+            Some(response) = pending.next() => {
+                let status = response?;
                 ensure!([401, 429].contains(&status), "a log-in was answered with {status}");
             }
         }

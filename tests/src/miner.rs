@@ -26,11 +26,11 @@ pub struct ScriptedMiner {
     pub job: Option<[String; 4]>,
     /// The latest difficulty.
     pub difficulty: u64,
-    unanswered: HashMap<u64, ()>,
+    pending: HashMap<u64, ()>,
     /// Number of accepted shares.
     pub accepted: u64,
     /// Error messages of rejected shares.
-    pub refused: Vec<String>,
+    pub rejected: Vec<String>,
 }
 
 impl ScriptedMiner {
@@ -54,9 +54,9 @@ impl ScriptedMiner {
             pool_key: String::new(),
             job: None,
             difficulty: 0,
-            unanswered: HashMap::new(),
+            pending: HashMap::new(),
             accepted: 0,
-            refused: Vec::new(),
+            rejected: Vec::new(),
         };
         miner.send(&json!({"id":1,"method":"mining.subscribe","params":["raftpool-tests/1",["xel/v3"]]})).await?;
         miner
@@ -77,7 +77,7 @@ impl ScriptedMiner {
         let job = self.job.as_ref().context("a job")?[0].clone();
         let id = self.next_id;
         self.next_id += 1;
-        self.unanswered.insert(id, ());
+        self.pending.insert(id, ());
         self.send(
             &json!({"id":id,"method":"mining.submit","params":["w", job, format!("{nonce:016x}")]}),
         )
@@ -104,7 +104,7 @@ impl ScriptedMiner {
             }
         }
         self.submit(self.next_nonce).await?;
-        self.read_answers().await
+        self.read_responses().await
     }
 
     fn next_nonce_meets(&mut self, difficulty: u64) -> Result<bool> {
@@ -122,8 +122,8 @@ impl ScriptedMiner {
     }
 
     /// Returns the number of shares that await a response.
-    pub fn unanswered(&self) -> u64 {
-        self.unanswered.len() as u64
+    pub fn pending(&self) -> u64 {
+        self.pending.len() as u64
     }
 
     /// Reads and handles one message, failing on timeout.
@@ -142,19 +142,19 @@ impl ScriptedMiner {
         let line = self.reader.next_line().await;
         let line = line.context("read")?.context("the pool closed the connection")?;
         let message: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
-        self.note(&message)?;
+        self.handle_message(&message)?;
         Ok(message)
     }
 
     /// Reads until every share has a response.
-    pub async fn read_answers(&mut self) -> Result<()> {
-        while !self.unanswered.is_empty() {
+    pub async fn read_responses(&mut self) -> Result<()> {
+        while !self.pending.is_empty() {
             self.read_one(Duration::from_secs(20)).await?;
         }
         Ok(())
     }
 
-    fn note(&mut self, message: &Value) -> Result<()> {
+    fn handle_message(&mut self, message: &Value) -> Result<()> {
         match message["method"].as_str() {
             Some("mining.notify") => {
                 let text = |index: usize| {
@@ -166,12 +166,12 @@ impl ScriptedMiner {
                 self.difficulty = message["params"][0].as_u64().context("difficulty")?;
             }
             Some(_) => {}
-            None => self.note_answer(message)?,
+            None => self.handle_response(message)?,
         }
         Ok(())
     }
 
-    fn note_answer(&mut self, message: &Value) -> Result<()> {
+    fn handle_response(&mut self, message: &Value) -> Result<()> {
         match message["id"].as_u64() {
             Some(1) => {
                 self.extra_nonce = message["result"][1].as_str().context("extra nonce")?.into();
@@ -180,12 +180,12 @@ impl ScriptedMiner {
             Some(2) if message["result"] != json!(true) => bail!("not authorized: {message}"),
             Some(2) => {}
             Some(id) => {
-                if self.unanswered.remove(&id).is_none() {
+                if self.pending.remove(&id).is_none() {
                     bail!("an answer to nothing: {message}");
                 }
                 match message["result"] == json!(true) {
                     true => self.accepted += 1,
-                    false => self.refused.push(message["error"]["message"].to_string()),
+                    false => self.rejected.push(message["error"]["message"].to_string()),
                 }
             }
             None => {}

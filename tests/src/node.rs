@@ -50,7 +50,7 @@ impl NodeProcess {
 
     /// Returns a view of this node that uses another coin's API and mining ports. The view cannot
     /// start or stop the process.
-    pub fn of_coin(&self, coin: &str) -> Result<Self> {
+    pub fn for_coin(&self, coin: &str) -> Result<Self> {
         let mut view = Self::new(&self.name, &self.directory, Vec::new())?;
         view.coin = Some(coin.to_owned());
         Ok(view)
@@ -81,12 +81,12 @@ impl NodeProcess {
     }
 
     /// Starts the node, expects it to exit, and returns its output.
-    pub async fn start_in_vain(&self) -> Result<String> {
+    pub async fn start_expecting_failure(&self) -> Result<String> {
         let before = self.log().len();
         let mut process = self.spawn(&[])?;
         match tokio::time::timeout(DEADLINE, process.wait()).await {
             Ok(_) => {
-                self.forget_addresses();
+                self.remove_addresses_file();
                 Ok(self.log()[before..].to_owned())
             }
             Err(_) => bail!("{} runs, but should refuse to", self.name),
@@ -94,7 +94,7 @@ impl NodeProcess {
     }
 
     fn spawn(&self, environment: &[(&str, &str)]) -> Result<Process> {
-        self.forget_addresses();
+        self.remove_addresses_file();
         let arguments = strings(&[
             "run",
             &self.config_file().display().to_string(),
@@ -104,27 +104,27 @@ impl NodeProcess {
         let common = common.map(|(name, value)| (name.as_str(), value.as_str()));
         let environment: Vec<_> = common.chain(environment.iter().copied()).collect();
         let program = self.program.clone().map_or_else(executable, Ok)?;
-        let (program, arguments) = self.on_its_host(program, arguments);
+        let (program, arguments) = self.command_on_host(program, arguments);
         let log = self.log_file();
         let started = Process::start(&self.name, &program, &arguments, &environment, &log);
         Ok(started?)
     }
 
     /// Wraps a command line so that it runs in the node's network namespace.
-    fn on_its_host(&self, program: PathBuf, arguments: Vec<String>) -> (PathBuf, Vec<String>) {
+    fn command_on_host(&self, program: PathBuf, arguments: Vec<String>) -> (PathBuf, Vec<String>) {
         let Some(namespace) = &self.namespace else {
             return (program, arguments);
         };
         // `ip netns exec` execs the program, so the process id is the node's.
         let program = program.display().to_string();
-        let way = strings(&["netns", "exec", namespace, &program]);
-        (PathBuf::from(crate::hosts::PROGRAM), [way, arguments].concat())
+        let prefix = strings(&["netns", "exec", namespace, &program]);
+        (PathBuf::from(crate::hosts::PROGRAM), [prefix, arguments].concat())
     }
 
     /// Kills the node to simulate a crash.
     pub async fn kill(&self) {
         let mut slot = self.process.lock().await;
-        self.forget_addresses();
+        self.remove_addresses_file();
         if let Some(mut process) = slot.take() {
             process.kill().await;
         }
@@ -137,7 +137,7 @@ impl NodeProcess {
             return true;
         };
         let status = process.stop(DEADLINE).await;
-        self.forget_addresses();
+        self.remove_addresses_file();
         status.is_some_and(|status| status.success())
     }
 
@@ -151,7 +151,7 @@ impl NodeProcess {
         let mut slot = self.process.lock().await;
         let mut process = slot.take().context("not running")?;
         let ended = tokio::time::timeout(DEADLINE, process.wait()).await;
-        self.forget_addresses();
+        self.remove_addresses_file();
         match ended {
             Ok(status) => Ok(status?.code()),
             Err(_) => bail!("the node did not end; its log:\n{}", process.log_text()),
@@ -162,18 +162,18 @@ impl NodeProcess {
     pub async fn probe(&self, path: &str) -> Result<u16> {
         let addresses = self.addresses().context("the node does not run")?;
         let health = addresses.health.context("no health listener")?;
-        let answer = self.http.get(format!("http://{health}{path}")).send();
-        Ok(answer.await?.status().as_u16())
+        let response = self.http.get(format!("http://{health}{path}")).send();
+        Ok(response.await?.status().as_u16())
     }
 
     /// Waits for the node to exit.
-    pub async fn ends(&self) -> Result<()> {
+    pub async fn wait_for_exit(&self) -> Result<()> {
         let mut slot = self.process.lock().await;
         let Some(mut process) = slot.take() else {
             return Ok(());
         };
         let ended = tokio::time::timeout(DEADLINE, process.wait()).await;
-        self.forget_addresses();
+        self.remove_addresses_file();
         match ended {
             Ok(_) => Ok(()),
             Err(_) => bail!("the node did not end; its log:\n{}", process.log_text()),
@@ -183,8 +183,8 @@ impl NodeProcess {
     /// Returns whether the node is running, and cleans up if it has exited.
     pub async fn is_running(&self) -> bool {
         let mut slot = self.process.lock().await;
-        if slot.as_mut().is_some_and(|process| process.ended().is_some()) {
-            self.forget_addresses();
+        if slot.as_mut().is_some_and(|process| process.exit_error().is_some()) {
+            self.remove_addresses_file();
             *slot = None;
         }
         slot.is_some()
@@ -240,18 +240,18 @@ impl NodeProcess {
             None => path.to_owned(),
         };
         let api = self.addresses().context("the node does not run")?.api;
-        let answer = self.http.get(format!("http://{api}{path}")).send().await?;
-        if answer.status() == StatusCode::NOT_FOUND {
+        let response = self.http.get(format!("http://{api}{path}")).send().await?;
+        if response.status() == StatusCode::NOT_FOUND {
             return Ok(None);
         }
-        Ok(Some(answer.error_for_status()?.json().await?))
+        Ok(Some(response.error_for_status()?.json().await?))
     }
 
     /// Returns all metrics in the Prometheus text format.
     pub async fn metrics(&self) -> Result<String> {
         let api = self.addresses().context("the node does not run")?.api;
-        let answer = self.http.get(format!("http://{api}/metrics")).send();
-        Ok(answer.await?.error_for_status()?.text().await?)
+        let response = self.http.get(format!("http://{api}/metrics")).send();
+        Ok(response.await?.error_for_status()?.text().await?)
     }
 
     /// Returns the value of a metric, or 0 if it does not exist. If `name` has no labels, returns
@@ -260,8 +260,8 @@ impl NodeProcess {
         let text = self.metrics().await?;
         let values = text.lines().filter_map(|line| {
             let (full_name, value) = line.rsplit_once(' ')?;
-            let is_it = full_name == name || full_name.split('{').next() == Some(name);
-            is_it.then(|| value.parse::<f64>().ok()).flatten()
+            let is_match = full_name == name || full_name.split('{').next() == Some(name);
+            is_match.then(|| value.parse::<f64>().ok()).flatten()
         });
         Ok(values.sum())
     }
@@ -277,8 +277,8 @@ impl NodeProcess {
     }
 
     /// Runs `raftpool ledger verify` on the stopped node. Fails if a ledger invariant is violated.
-    pub fn verify_books(&self) -> Result<()> {
-        let verified = self.tell(&["ledger", "verify"], &[]);
+    pub fn verify_ledger(&self) -> Result<()> {
+        let verified = self.run_cli(&["ledger", "verify"], &[]);
         verified.map(drop).context("the books do not verify")
     }
 
@@ -306,7 +306,7 @@ impl NodeProcess {
     }
 
     /// The file of an exited process lists ports that may be reassigned.
-    fn forget_addresses(&self) {
+    fn remove_addresses_file(&self) {
         let _ = std::fs::remove_file(self.addresses_file());
     }
 }

@@ -7,7 +7,7 @@ use raftpool_chain::signature::SigningKey;
 use raftpool_chain::{Address, Network};
 use serde_json::{Value, json};
 
-use crate::account::Visitor;
+use crate::account::TestBrowser;
 use crate::miner::ScriptedMiner;
 
 /// An address owner with an accepted share.
@@ -24,11 +24,11 @@ impl Owner {
         let mut miner = ScriptedMiner::connect(stratum, &address, "rig", "x").await?;
         // Some test pools accept any nonce; the others need a real solution.
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         if miner.accepted == 0 {
             miner.mine(miner.difficulty).await?;
         }
-        ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
+        ensure!(miner.accepted == 1, "refused: {:?}", miner.rejected);
         Ok(Self { key, address })
     }
 
@@ -51,17 +51,17 @@ impl Owner {
     }
 
     /// Signs the payment destination that an account has chosen for the address.
-    pub async fn sign_destination(&self, account: &mut Visitor) -> Result<()> {
+    pub async fn sign_destination(&self, account: &mut TestBrowser) -> Result<()> {
         let path = |rest| format!("/api/v1/miners/{}/destination/{rest}", self.address);
-        let challenge = account.ask("POST", &path("challenge"), Value::Null).await?;
+        let challenge = account.request("POST", &path("challenge"), Value::Null).await?;
         let challenge = challenge.expect(200)?;
         let text = challenge["text"].as_str().context("a text")?;
         let proof = json!({"text": text, "signature": self.sign(text)?});
-        let reply = account.ask("PUT", &path("signature"), proof).await?;
+        let reply = account.request("PUT", &path("signature"), proof).await?;
         reply.expect(204).map(drop)
     }
 
-    pub async fn close(&self, api: SocketAddr, session: &str) -> Result<()> {
+    pub async fn close_session(&self, api: SocketAddr, session: &str) -> Result<()> {
         let request = reqwest::Client::new().delete(self.url(api, "session"));
         let closed = request.bearer_auth(session).send().await?;
         closed.error_for_status()?;
@@ -69,13 +69,13 @@ impl Owner {
     }
 
     /// Requests the settings with `session` and returns the HTTP status.
-    pub async fn status_of(&self, api: SocketAddr, session: &str) -> Result<u16> {
+    pub async fn settings_status(&self, api: SocketAddr, session: &str) -> Result<u16> {
         let request = reqwest::Client::new().get(self.url(api, "settings"));
-        let answer = request.bearer_auth(session).send().await?;
-        Ok(answer.status().as_u16())
+        let response = request.bearer_auth(session).send().await?;
+        Ok(response.status().as_u16())
     }
 
-    fn url(&self, api: SocketAddr, what: &str) -> String {
-        format!("http://{api}/api/v1/miners/{}/{what}", self.address)
+    fn url(&self, api: SocketAddr, endpoint: &str) -> String {
+        format!("http://{api}/api/v1/miners/{}/{endpoint}", self.address)
     }
 }

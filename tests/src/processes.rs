@@ -111,7 +111,7 @@ impl Pool {
     pub async fn start(options: PoolOptions) -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let network = SimulatedNetwork::start(directory.path(), &options).await?;
-        let text = configuration::alone(&options, &network.addresses, network.password_file());
+        let text = configuration::standalone(&options, &network.addresses, network.password_file());
         let node = NodeProcess::new("node", directory.path(), Vec::new())?;
         std::fs::write(node.config_file(), text).context("write the configuration")?;
         node.start(&[]).await?;
@@ -154,8 +154,8 @@ impl Pool {
     }
 
     /// Runs `raftpool ledger verify` on the stopped node. Fails if a ledger invariant is violated.
-    pub fn verify_books(&self) -> Result<()> {
-        self.node.verify_books()
+    pub fn verify_ledger(&self) -> Result<()> {
+        self.node.verify_ledger()
     }
 
     pub fn config_file(&self) -> PathBuf {
@@ -181,12 +181,12 @@ impl Pool {
     /// node's log.
     pub async fn api_until<T>(
         &self,
-        what: &str,
+        description: &str,
         path: &str,
         probe: impl Fn(&Value) -> Option<T>,
     ) -> Result<T> {
         let probe = &probe;
-        wait::until(what, DEADLINE, || async move { Ok(probe(&self.api(path).await?)) })
+        wait::until(description, DEADLINE, || async move { Ok(probe(&self.api(path).await?)) })
             .await
             .with_context(|| tail(&self.node_log(), 30))
     }

@@ -46,7 +46,7 @@ impl Prometheus {
     pub async fn start() -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
-        std::fs::write(at("rules.yml"), hurried(&committed_rules()?)?)?;
+        std::fs::write(at("rules.yml"), shorten_durations(&committed_rules()?)?)?;
         std::fs::write(at("targets.json"), "[]")?;
         // JSON is valid YAML.
         let configuration = json!({
@@ -86,7 +86,7 @@ impl Prometheus {
     }
 
     /// Scrapes these nodes at their current addresses. A stopped node keeps its previous address.
-    pub fn watch(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
+    pub fn set_targets(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
         for node in nodes {
             if let Some(address) = node.addresses().and_then(|known| known.health) {
                 self.targets.insert(node.name().to_owned(), address.to_string());
@@ -100,11 +100,11 @@ impl Prometheus {
     }
 
     /// Waits until every target has been scraped for a whole window.
-    pub async fn has_seen_enough(&self) -> Result<()> {
+    pub async fn wait_for_scrapes(&self) -> Result<()> {
         let query = "min(count_over_time(up[1h]))";
         wait::until("every node was asked again and again", DEADLINE, || async {
-            let answer = self.get(&format!("/api/v1/query?query={query}")).await?;
-            let value = answer["data"]["result"][0]["value"][1].as_str();
+            let response = self.get(&format!("/api/v1/query?query={query}")).await?;
+            let value = response["data"]["result"][0]["value"][1].as_str();
             let times: u32 = value.context("no node was asked")?.parse()?;
             Ok((times > 15).then_some(()))
         })
@@ -114,15 +114,15 @@ impl Prometheus {
 
     /// Returns the names of the firing alerts.
     pub async fn firing(&self) -> Result<BTreeSet<String>> {
-        let answer = self.get("/api/v1/alerts").await?;
-        let alerts = answer["data"]["alerts"].as_array().context("alerts")?;
+        let response = self.get("/api/v1/alerts").await?;
+        let alerts = response["data"]["alerts"].as_array().context("alerts")?;
         let firing = alerts.iter().filter(|alert| alert["state"] == "firing");
         let names = firing.filter_map(|alert| alert["labels"]["alertname"].as_str());
         Ok(names.map(str::to_owned).collect())
     }
 
     /// Waits until all of these alerts are firing.
-    pub async fn fires(&self, wanted: &[&str]) -> Result<()> {
+    pub async fn wait_firing(&self, wanted: &[&str]) -> Result<()> {
         wait::until(&format!("{wanted:?} fire"), DEADLINE, || async {
             let firing = self.firing().await?;
             let fire = wanted.iter().all(|name| firing.contains(*name));
@@ -135,7 +135,7 @@ impl Prometheus {
     }
 
     /// Waits until none of these alerts is firing.
-    pub async fn is_over(&self, ended: &[&str]) -> Result<()> {
+    pub async fn wait_resolved(&self, ended: &[&str]) -> Result<()> {
         wait::until(&format!("{ended:?} end"), DEADLINE, || async {
             let firing = self.firing().await?;
             let fire = ended.iter().any(|name| firing.contains(*name));
@@ -146,8 +146,8 @@ impl Prometheus {
     }
 
     async fn get(&self, path: &str) -> Result<Value> {
-        let answer = self.http.get(format!("{}{path}", self.url)).send().await?;
-        Ok(answer.error_for_status()?.json().await?)
+        let response = self.http.get(format!("{}{path}", self.url)).send().await?;
+        Ok(response.error_for_status()?.json().await?)
     }
 
     fn log(&self) -> String {
@@ -160,7 +160,7 @@ fn committed_rules() -> Result<String> {
     std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))
 }
 
-fn hurried(rules: &str) -> Result<String> {
+fn shorten_durations(rules: &str) -> Result<String> {
     let mut text = String::new();
     for line in rules.lines() {
         let indent = line.len() - line.trim_start().len();
@@ -172,9 +172,9 @@ fn hurried(rules: &str) -> Result<String> {
     for window in WINDOWS {
         text = text.replace(window, WINDOW);
     }
-    for (usual, short) in AGES {
-        ensure!(text.contains(usual), "no rule says {usual}");
-        text = text.replace(usual, short);
+    for (original, short) in AGES {
+        ensure!(text.contains(original), "no rule says {original}");
+        text = text.replace(original, short);
     }
     Ok(text)
 }

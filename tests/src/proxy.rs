@@ -11,7 +11,7 @@
 //! end closes the connection.
 
 mod connection;
-mod ways;
+mod links;
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 
-pub use ways::{Passage, Way, Ways};
+pub use links::{LinkState, Links, ProxyLink};
 
 /// Added to a node's id to form the last byte of its source address.
 const SOURCE_OFFSET: u64 = 10;
@@ -41,20 +41,20 @@ pub fn source_address(node_id: u64) -> IpAddr {
 
 /// The proxy listener in front of one node. Dropping it closes the listener and all its
 /// connections.
-pub struct Front {
+pub struct NodeProxy {
     address: SocketAddr,
-    strangers: Arc<AtomicU64>,
-    accepting: JoinHandle<()>,
+    unknown_connections: Arc<AtomicU64>,
+    accept_task: JoinHandle<()>,
 }
 
-impl Front {
+impl NodeProxy {
     /// Opens a listener for connections to `node_id`, which are forwarded to `backend`.
-    pub async fn open(ways: Ways, node_id: u64, backend: Backend) -> io::Result<Self> {
+    pub async fn open(links: Links, node_id: u64, backend: Backend) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
-        let strangers = Arc::new(AtomicU64::new(0));
-        let accepting = accept(listener, ways, node_id, backend, strangers.clone());
-        Ok(Self { address, strangers, accepting: tokio::spawn(accepting) })
+        let unknown_connections = Arc::new(AtomicU64::new(0));
+        let accept_task = accept(listener, links, node_id, backend, unknown_connections.clone());
+        Ok(Self { address, unknown_connections, accept_task: tokio::spawn(accept_task) })
     }
 
     /// Returns the address at which peers reach the node.
@@ -64,23 +64,23 @@ impl Front {
 
     /// Returns the number of connections whose source address belongs to no node. Link faults
     /// cannot apply to them, so any such connection invalidates a test.
-    pub fn strangers(&self) -> u64 {
-        self.strangers.load(Ordering::Relaxed)
+    pub fn unknown_connections(&self) -> u64 {
+        self.unknown_connections.load(Ordering::Relaxed)
     }
 }
 
-impl Drop for Front {
+impl Drop for NodeProxy {
     fn drop(&mut self) {
-        self.accepting.abort();
+        self.accept_task.abort();
     }
 }
 
 async fn accept(
     listener: TcpListener,
-    ways: Ways,
+    links: Links,
     to: u64,
     backend: Backend,
-    strangers: Arc<AtomicU64>,
+    unknown_connections: Arc<AtomicU64>,
 ) {
     let mut connections = JoinSet::new();
     loop {
@@ -92,11 +92,16 @@ async fn accept(
             continue;
         };
         let Some(from) = node_of(source) else {
-            strangers.fetch_add(1, Ordering::Relaxed);
+            unknown_connections.fetch_add(1, Ordering::Relaxed);
             reset(incoming);
             continue;
         };
-        connections.spawn(connection::carry(ways.clone(), (from, to), incoming, backend.clone()));
+        connections.spawn(connection::forward_connection(
+            links.clone(),
+            (from, to),
+            incoming,
+            backend.clone(),
+        ));
     }
 }
 

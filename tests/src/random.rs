@@ -14,16 +14,16 @@ pub fn seeded() -> StdRng {
 }
 
 /// Returns the number of rounds for a crash test: `RAFTPOOL_TEST_ROUNDS`, or `default`.
-pub fn rounds(usual: u32) -> u32 {
+pub fn rounds(default: u32) -> u32 {
     match std::env::var("RAFTPOOL_TEST_ROUNDS") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_ROUNDS is a number"),
-        Err(_) => usual,
+        Err(_) => default,
     }
 }
 
 /// Returns the seeds for a multi-seed test: only `RAFTPOOL_TEST_SEED` if set, else
 /// `RAFTPOOL_TEST_SEEDS` random seeds if set, else `default`.
-pub fn seeds(usual: &[u64]) -> Vec<u64> {
+pub fn seeds(default: &[u64]) -> Vec<u64> {
     let number = |name: &str| {
         let text = std::env::var(name).ok()?;
         Some(text.parse::<u64>().unwrap_or_else(|_| panic!("{name} is a number")))
@@ -31,6 +31,6 @@ pub fn seeds(usual: &[u64]) -> Vec<u64> {
     match (number("RAFTPOOL_TEST_SEED"), number("RAFTPOOL_TEST_SEEDS")) {
         (Some(seed), _) => vec![seed],
         (None, Some(count)) => (0..count).map(|_| rand::random()).collect(),
-        (None, None) => usual.to_vec(),
+        (None, None) => default.to_vec(),
     }
 }

@@ -16,7 +16,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
-use raftpool::node::Interference;
+use raftpool::node::TestHooks;
 use raftpool_ledger::Cluster;
 use raftpool_store::Fault;
 
@@ -36,27 +36,27 @@ const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
 /// Builds the test hooks from the environment. Fails on an unknown value in a variable or in a file
 /// that it names.
-pub fn read() -> anyhow::Result<Interference> {
+pub fn read() -> anyhow::Result<TestHooks> {
     let sabotage = variable(SABOTAGE_VARIABLE)?.map(|value| value.parse());
     let sabotage = sabotage.transpose().context(SABOTAGE_VARIABLE)?;
     let (crash, crash_file) = (variable(CRASH_VARIABLE)?, variable(CRASH_FILE_VARIABLE)?);
     let loses_response = variable(LOST_RESPONSE_VARIABLE)?.is_some();
     let wrap = move |cluster: Arc<dyn Cluster>| -> Arc<dyn Cluster> {
-        let cluster = wrap_as(cluster, sabotage);
+        let cluster = wrap_with_sabotage(cluster, sabotage);
         match loses_response {
             true => Arc::new(LostResponse::new(cluster)),
             false => cluster,
         }
     };
-    Ok(Interference {
-        fault: fault_of(variable(FAULT_FILE_VARIABLE)?, sabotage)?,
+    Ok(TestHooks {
+        fault: disk_fault(variable(FAULT_FILE_VARIABLE)?, sabotage)?,
         step_hook: crash_hook(crash.as_deref(), crash_file.as_deref())?,
         wrap_cluster: Some(Arc::new(wrap)),
         hides_peer_wallets: sabotage == Some(Sabotage::NoPayoutFailover),
     })
 }
 
-fn fault_of(
+fn disk_fault(
     file: Option<String>,
     sabotage: Option<Sabotage>,
 ) -> anyhow::Result<Option<Arc<dyn Fault>>> {
@@ -73,7 +73,7 @@ fn fault_of(
     Ok(Some(Arc::new(faults.context(FAULT_FILE_VARIABLE)?)))
 }
 
-fn wrap_as(cluster: Arc<dyn Cluster>, sabotage: Option<Sabotage>) -> Arc<dyn Cluster> {
+fn wrap_with_sabotage(cluster: Arc<dyn Cluster>, sabotage: Option<Sabotage>) -> Arc<dyn Cluster> {
     match sabotage {
         None | Some(Sabotage::NoFsync | Sabotage::NoPayoutFailover) => cluster,
         Some(sabotage) => {
@@ -96,17 +96,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_switch_brings_a_fault() {
+    fn disk_fault_is_installed_only_when_requested() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults").display().to_string();
-        assert!(fault_of(None, None).unwrap().is_none());
+        assert!(disk_fault(None, None).unwrap().is_none());
         let harmless = [Sabotage::AcknowledgeBeforeCommit, Sabotage::NoDuplicateFilter];
         for sabotage in harmless {
-            assert!(fault_of(None, Some(sabotage)).unwrap().is_none());
+            assert!(disk_fault(None, Some(sabotage)).unwrap().is_none());
         }
-        let lossy = fault_of(None, Some(Sabotage::NoFsync)).unwrap().unwrap();
+        let lossy = disk_fault(None, Some(Sabotage::NoFsync)).unwrap().unwrap();
         assert!(lossy.loses_unsynced());
-        let failing = fault_of(Some(file.clone()), None).unwrap().unwrap();
+        let failing = disk_fault(Some(file.clone()), None).unwrap().unwrap();
         assert!(!failing.loses_unsynced());
         failing.before_log_sync().unwrap();
         std::fs::write(&file, "log_sync_fails").unwrap();
@@ -114,14 +114,14 @@ mod tests {
     }
 
     #[test]
-    fn unknown_value_is_refused_with_the_variable_and_the_known_ones() {
+    fn unknown_fault_error_names_variable_and_valid_values() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         std::fs::write(&file, "log_sync_slow").unwrap();
-        let refused = fault_of(Some(file.display().to_string()), None);
-        let refused = format!("{:#}", refused.err().unwrap());
+        let error = disk_fault(Some(file.display().to_string()), None);
+        let error = format!("{:#}", error.err().unwrap());
         for part in ["RAFTPOOL_TEST_FAULT_FILE", "log_sync_slow", "log_sync_ms=N"] {
-            assert!(refused.contains(part), "{refused}");
+            assert!(error.contains(part), "{error}");
         }
     }
 }

@@ -94,13 +94,13 @@ impl Release {
 
     /// Returns whether `UPDATE_EXPECT` is set and the fixture is missing. Existing fixtures are
     /// never replaced.
-    pub fn is_to_be_recorded(self, name: &str) -> bool {
+    pub fn needs_recording(self, name: &str) -> bool {
         std::env::var_os("UPDATE_EXPECT").is_some() && !self.fixture(name).exists()
     }
 
     /// Returns the release's binary if the fixture [needs recording](Self::needs_recording).
     pub fn program_to_record(self, name: &str) -> Result<Option<PathBuf>> {
-        if !self.is_to_be_recorded(name) {
+        if !self.needs_recording(name) {
             return Ok(None);
         }
         self.program()?.context("recording needs the binary").map(Some)
@@ -147,9 +147,9 @@ impl Release {
 
 /// Runs a command such as `pool apply --yes` with a released CLI, and returns its stdout. The
 /// configuration file is inserted after the first two arguments.
-pub fn tell_with(program: &Path, command: &str, config: &Path) -> Result<String> {
-    let words: Vec<&str> = command.split(' ').collect();
-    let (name, options) = words.split_at_checked(2).context("expected two words")?;
+pub fn run_cli_with(program: &Path, command: &str, config: &Path) -> Result<String> {
+    let args: Vec<&str> = command.split(' ').collect();
+    let (name, options) = args.split_at_checked(2).context("expected two words")?;
     let output = Command::new(program)
         .args(name)
         .arg(config)
@@ -164,7 +164,7 @@ pub fn tell_with(program: &Path, command: &str, config: &Path) -> Result<String>
 /// Small installable files for an earlier release and the current build. The upgrade script hashes
 /// every file that it installs or replaces, which takes most of a minute for a debug binary on a
 /// busy machine.
-pub struct Installable {
+pub struct UpgradeBinaries {
     /// Runs the earlier release.
     pub old: PathBuf,
     /// Runs the current build.
@@ -172,10 +172,10 @@ pub struct Installable {
     _directory: TempDir,
 }
 
-impl Installable {
+impl UpgradeBinaries {
     /// Creates wrapper scripts that execute the binaries in place.
     pub fn launchers(old: &Path) -> Result<Self> {
-        Self::make(old, |binary, file| {
+        Self::create(old, |binary, file| {
             let text = format!("#!/bin/sh\nexec '{}' \"$@\"\n", binary.display());
             write_program(file, &text)
         })
@@ -184,7 +184,7 @@ impl Installable {
     /// Creates stripped binaries, as in the Debian package. Unlike a script, a running binary
     /// cannot be overwritten in place.
     pub fn stripped(old: &Path) -> Result<Self> {
-        Self::make(old, |binary, file| {
+        Self::create(old, |binary, file| {
             let status = Command::new("strip").arg("-o").args([file, binary]).status();
             let status = status.context("run strip")?;
             ensure!(status.success(), "strip {}: {status}", binary.display());
@@ -192,7 +192,7 @@ impl Installable {
         })
     }
 
-    fn make(binary: &Path, write: impl Fn(&Path, &Path) -> Result<()>) -> Result<Self> {
+    fn create(binary: &Path, write: impl Fn(&Path, &Path) -> Result<()>) -> Result<Self> {
         let directory = tempfile::tempdir()?;
         let [old, new] = ["old", "new"].map(|name| directory.path().join(name));
         write(binary, &old)?;
@@ -202,7 +202,7 @@ impl Installable {
 }
 
 /// Replacement for ssh that treats a node's directory as its host and runs the command there.
-const STAND_IN: &str = "#!/bin/sh\ncd \"$RAFTPOOL_TEST_HOSTS/$1\" && shift && exec sh -c \"$*\"\n";
+const FAKE_SSH: &str = "#!/bin/sh\ncd \"$RAFTPOOL_TEST_HOSTS/$1\" && shift && exec sh -c \"$*\"\n";
 /// Restart command that signals the test to restart the node, in place of systemd, and waits until
 /// it has.
 const RESTART: &str = "touch restart && while [ -e restart ]; do sleep 0.1; done";
@@ -217,12 +217,12 @@ pub fn write_program(file: &Path, text: &str) -> Result<()> {
 /// Builds a `rolling-upgrade.sh` command for all nodes of a pool. Each node's directory acts as its
 /// host and contains `./raftpool`.
 pub fn script(pool: &ClusterPool, binary: &Path) -> Result<Command> {
-    let stand_in = pool.root().join("ssh");
-    write_program(&stand_in, STAND_IN)?;
+    let fake_ssh = pool.root().join("ssh");
+    write_program(&fake_ssh, FAKE_SSH)?;
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut command = Command::new(repository.join("ops/bin/rolling-upgrade.sh"));
     command
-        .env("RAFTPOOL_SSH", &stand_in)
+        .env("RAFTPOOL_SSH", &fake_ssh)
         .env("RAFTPOOL_TEST_HOSTS", pool.root())
         .args(["--config", "pool.toml", "--program", "./raftpool"])
         .args(["--restart", RESTART, "--timeout", "60", "--binary"])
@@ -239,9 +239,9 @@ pub fn script(pool: &ClusterPool, binary: &Path) -> Result<Command> {
 pub async fn run_script(
     pool: &ClusterPool,
     command: Command,
-    between: impl AsyncFnMut(&Member) -> Result<()>,
+    after_restart: impl AsyncFnMut(&Member) -> Result<()>,
 ) -> Result<Output> {
-    run_script_with(pool, command, async |_| Ok(()), between).await
+    run_script_with(pool, command, async |_| Ok(()), after_restart).await
 }
 
 /// Like [`run_script`], but also calls `while_stopped` between a node's stop and start, while the
@@ -250,7 +250,7 @@ pub async fn run_script_with(
     pool: &ClusterPool,
     mut command: Command,
     mut while_stopped: impl AsyncFnMut(&Member) -> Result<()>,
-    mut between: impl AsyncFnMut(&Member) -> Result<()>,
+    mut after_restart: impl AsyncFnMut(&Member) -> Result<()>,
 ) -> Result<Output> {
     let mut script = tokio::task::spawn_blocking(move || command.output());
     let mut ticks = tokio::time::interval(Duration::from_millis(50));
@@ -260,14 +260,14 @@ pub async fn run_script_with(
             _ = ticks.tick() => {}
         }
         for member in pool.members() {
-            let asked = member.directory().join("restart");
-            if asked.exists() {
+            let restart_marker = member.directory().join("restart");
+            if restart_marker.exists() {
                 let name = member.process.name();
                 ensure!(member.process.stop().await, "{name} ended badly");
                 while_stopped(&member).await?;
                 member.process.start(&[]).await?;
-                std::fs::remove_file(asked)?;
-                between(&member).await?;
+                std::fs::remove_file(restart_marker)?;
+                after_restart(&member).await?;
             }
         }
     }
@@ -275,7 +275,7 @@ pub async fn run_script_with(
 
 /// A miner's observations of its node.
 #[derive(Debug, Clone, Copy, Default)]
-struct Seen {
+struct MinerState {
     is_connected: bool,
     templates: u64,
     disconnects: u64,
@@ -284,7 +284,7 @@ struct Seen {
 /// One miner per node, which only waits for jobs and always reconnects to the same node.
 pub struct JobWatch {
     /// Per node: its miner's state, and the number of disconnects explained by stops.
-    miners: BTreeMap<u64, (watch::Receiver<Seen>, u64)>,
+    miners: BTreeMap<u64, (watch::Receiver<MinerState>, u64)>,
     _tasks: JoinSet<Result<()>>,
 }
 
@@ -293,7 +293,7 @@ impl JobWatch {
     pub async fn start(pool: &ClusterPool) -> Result<Self> {
         let (mut miners, mut tasks) = (BTreeMap::new(), JoinSet::new());
         for member in pool.members() {
-            let (sender, seen) = watch::channel(Seen::default());
+            let (sender, seen) = watch::channel(MinerState::default());
             miners.insert(member.id, (seen, 0));
             tasks.spawn(watch_jobs(member, sender));
         }
@@ -326,7 +326,7 @@ impl JobWatch {
     }
 }
 
-async fn watch_jobs(member: Arc<Member>, seen: watch::Sender<Seen>) -> Result<()> {
+async fn watch_jobs(member: Arc<Member>, seen: watch::Sender<MinerState>) -> Result<()> {
     loop {
         let mut miner = wait::until("the node serves miners", Duration::MAX, || async {
             let node = member.process.stratum().context("no listener")?;

@@ -3,8 +3,8 @@
 
 mod commands;
 mod credentials;
+pub(crate) mod fixture;
 pub(crate) mod mail;
-mod notices;
-pub(crate) mod scene;
+mod notifications;
 mod secrecy;
 mod sessions;

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::acme::Authority;
+use raftpool_tests::acme::AcmeServer;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member, free_address};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, tail};
@@ -19,12 +19,12 @@ const VARIABLE: &str = "RAFTPOOL__API__TLS";
 const FAULTS: &str = "raftpool_api_certificate_faults";
 
 /// Returns a node's stored certificate and key.
-fn held(data_directory: &Path) -> Option<String> {
+fn stored_pem(data_directory: &Path) -> Option<String> {
     std::fs::read_to_string(data_directory.join("api-certificate.pem")).ok()
 }
 
 /// Returns whether a node serves the certificate in `pem` to a client that trusts its issuer.
-async fn shows(node: &NodeProcess, pem: &str) -> Result<bool> {
+async fn serves_certificate(node: &NodeProcess, pem: &str) -> Result<bool> {
     let directory = tempfile::tempdir()?;
     let [trusted, _] = tls::paths(directory.path());
     let (_, issuer) = pem.split_once("-----END CERTIFICATE-----").context("no certificate")?;
@@ -57,14 +57,14 @@ fn files_with(directory: &Path, text: &str, found: &mut Vec<String>) -> Result<(
 
 /// Returns the certificate that all members store and serve without faults, or `None` if there is
 /// none yet.
-async fn common(members: &[&Member]) -> Result<Option<String>> {
-    let mut held = members.iter().map(|member| held(&member.data_directory()));
-    let first = held.next().flatten();
-    let Some(pem) = first.filter(|first| held.all(|other| other.as_ref() == Some(first))) else {
+async fn shared_certificate(members: &[&Member]) -> Result<Option<String>> {
+    let mut pems = members.iter().map(|member| stored_pem(&member.data_directory()));
+    let first = pems.next().flatten();
+    let Some(pem) = first.filter(|first| pems.all(|other| other.as_ref() == Some(first))) else {
         return Ok(None);
     };
     for member in members {
-        let is_shown = shows(&member.process, &pem).await?;
+        let is_shown = serves_certificate(&member.process, &pem).await?;
         if !is_shown || member.process.metric(FAULTS).await? > 0.0 {
             return Ok(None);
         }
@@ -75,7 +75,7 @@ async fn common(members: &[&Member]) -> Result<Option<String>> {
 /// Returns distinctive parts of a node's certificate key and account key, skipping the prefix
 /// common to all such keys.
 fn keys_of(data_directory: &Path) -> Result<[String; 2]> {
-    let pem = held(data_directory).context("no certificate")?;
+    let pem = stored_pem(data_directory).context("no certificate")?;
     let (_, key) = pem.split_once("PRIVATE KEY-----\n").context("no key")?;
     let account = std::fs::read(data_directory.join("api-account.json"))?;
     let account: Value = serde_json::from_slice(&account)?;
@@ -102,7 +102,7 @@ fn check_secrets(pool: &ClusterPool, members: &[&Member]) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews() -> Result<()> {
+async fn nodes_share_one_certificate_and_next_leader_renews_it() -> Result<()> {
     let options = ClusterOptions {
         is_plain: true,
         // A stalled process must not cause an election.
@@ -110,7 +110,7 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
         ..ClusterOptions::default()
     };
     let pool = ClusterPool::start(options).await?;
-    let authority = Authority::start(None).await?;
+    let authority = AcmeServer::start(None).await?;
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
     // Each node keeps its address across restarts, because the CA connects to the addresses behind
     // the name.
@@ -128,7 +128,7 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
     let leader = pool.leader().await?;
     let mut members = pool.members();
     members.sort_by_key(|member| member.id == leader);
-    let mut asked = Vec::new();
+    let mut validated = Vec::new();
     for member in &members {
         ensure!(member.process.stop().await, "a node did not stop cleanly");
         start(member).await?;
@@ -136,9 +136,9 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
         // respond to the challenge.
         let mut directories = members.iter().map(|member| member.data_directory());
         let has_order_begun = directories.any(|data| data.join("api-account.json").exists());
-        if asked.is_empty() || !has_order_begun {
-            asked.push(hosts[&member.id]);
-            authority.ask_at(asked.clone());
+        if validated.is_empty() || !has_order_begun {
+            validated.push(hosts[&member.id]);
+            authority.set_validation_hosts(validated.clone());
         }
         // Wait for readiness, not health: the cluster is degraded until the certificate arrives.
         wait::until("the node is ready", DEADLINE, || async {
@@ -146,39 +146,40 @@ async fn all_nodes_of_a_name_have_one_certificate_which_the_next_leader_renews()
         })
         .await?;
     }
-    let told = || {
+    let message = || {
         let logs = members.iter().map(|member| tail(&member.process.log(), 20));
         logs.collect::<Vec<_>>().join("\n") + &authority.log()
     };
     let all: Vec<&Member> = members.iter().map(AsRef::as_ref).collect();
-    let got = wait::until("all have a certificate", DEADLINE, || common(&all));
-    got.await.with_context(told)?;
+    let got = wait::until("all have a certificate", DEADLINE, || shared_certificate(&all));
+    got.await.with_context(message)?;
     check_secrets(&pool, &all)?;
 
     let leader = pool.leader().await?;
-    let (lost, left): (Vec<&Member>, _) =
+    let (lost, survivors): (Vec<&Member>, _) =
         all.iter().copied().partition(|member| member.id == leader);
     lost[0].process.kill().await;
-    authority.ask_at(left.iter().map(|member| hosts[&member.id]).collect());
-    let old = held(&left[0].data_directory());
+    authority.set_validation_hosts(survivors.iter().map(|member| hosts[&member.id]).collect());
+    let old = stored_pem(&survivors[0].data_directory());
     // Renewal is due 50 s after issuance; ordering and distribution take up to 10 s more.
     let renewed = wait::until("the next leader renews it", 2 * DEADLINE, || async {
-        let common = common(&left).await?;
-        Ok(common.filter(|new| old.as_ref() != Some(new)))
+        let certificate = shared_certificate(&survivors).await?;
+        Ok(certificate.filter(|new| old.as_ref() != Some(new)))
     });
-    renewed.await.with_context(told)?;
+    renewed.await.with_context(message)?;
 
     start(lost[0]).await?;
-    let returned = wait::until("the lost one has it as well", DEADLINE, || common(&all));
-    returned.await.map(drop).with_context(told)
+    let returned =
+        wait::until("the lost one has it as well", DEADLINE, || shared_certificate(&all));
+    returned.await.map(drop).with_context(message)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_pools_own_name_server_proves_its_name() -> Result<()> {
+async fn built_in_name_server_passes_dns_challenge() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.stop_node().await;
     let dns = free_address()?;
-    let authority = Authority::start(Some(dns)).await?;
+    let authority = AcmeServer::start(Some(dns)).await?;
     let names = ["pool.example", "*.pool.example"];
     let section = authority.section(&names);
     let section = format!("{{ acme = {{ {section}, proof = \"dns\" }} }}");
@@ -190,25 +191,25 @@ async fn the_pools_own_name_server_proves_its_name() -> Result<()> {
     ];
     pool.start_node(&variables).await?;
     let data = pool.directory().join("data");
-    let pem = wait::until("there is a certificate", DEADLINE, || async { Ok(held(&data)) });
+    let pem = wait::until("there is a certificate", DEADLINE, || async { Ok(stored_pem(&data)) });
     let pem = pem.await.with_context(|| pool.node_log() + &authority.log())?;
     wait::until("the node shows it", DEADLINE, || async {
-        Ok(shows(&pool.node, &pem).await?.then_some(()))
+        Ok(serves_certificate(&pool.node, &pem).await?.then_some(()))
     })
     .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_name_that_nobody_answers_for_is_told_and_plain_http_goes_on() -> Result<()> {
+async fn failed_validation_is_reported_and_plain_http_keeps_working() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.stop_node().await;
-    let authority = Authority::start(None).await?;
-    authority.ask_at(vec![free_address()?]);
+    let authority = AcmeServer::start(None).await?;
+    authority.set_validation_hosts(vec![free_address()?]);
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
     pool.start_node(&[(VARIABLE, &section)]).await?;
-    let told = "domain validation failed";
+    let message = "domain validation failed";
     wait::until("the node says why it has none", DEADLINE, || async {
-        Ok(pool.node_log().contains(told).then_some(()))
+        Ok(pool.node_log().contains(message).then_some(()))
     })
     .await
     .with_context(|| pool.node_log() + &authority.log())?;
@@ -221,14 +222,14 @@ async fn a_name_that_nobody_answers_for_is_told_and_plain_http_goes_on() -> Resu
     ensure!(page.send().await?.status() == 200, "there is no HTTPS to go to");
 
     // The challenge path responds to valid tokens and exposes nothing else.
-    let ask = async |question: &str| {
-        let url = format!("http://{api}/.well-known/acme-challenge/{question}");
+    let fetch = async |token: &str| {
+        let url = format!("http://{api}/.well-known/acme-challenge/{token}");
         anyhow::Ok(http.get(url).send().await?)
     };
-    let answer = ask("a-Question_1").await?.text().await?;
-    ensure!(answer.starts_with("a-Question_1."), "{answer}");
+    let response = fetch("a-Question_1").await?.text().await?;
+    ensure!(response.starts_with("a-Question_1."), "{response}");
     for other in ["..%2Fapi-account.json", "api-account.json", "%3Cb%3E"] {
-        ensure!(ask(other).await?.status() == 404, "{other}");
+        ensure!(fetch(other).await?.status() == 404, "{other}");
     }
     Ok(())
 }

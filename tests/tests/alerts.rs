@@ -4,28 +4,28 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::chaos::{Habit, Load, LoadOptions};
+use raftpool_tests::chaos::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::prometheus::Prometheus;
-use raftpool_tests::story::{atomic, find_block, hashing_options, mine_until, mine_until_quiet};
+use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// A payout threshold that no balance reaches.
-const OUT_OF_REACH: u64 = 1_000_000_000_000_000;
+const UNREACHABLE_THRESHOLD: u64 = 1_000_000_000_000_000;
 /// Long enough that a stalled process does not cause an election.
 const ELECTION_TIMEOUT_MS: u64 = 1_500;
 
-struct Scene {
+struct AlertFixture {
     pool: Arc<ClusterPool>,
     prometheus: Prometheus,
     load: Load,
 }
 
-impl Scene {
+impl AlertFixture {
     async fn begin() -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
             is_plain: true,
@@ -41,19 +41,19 @@ impl Scene {
             depth: 4,
             shares_per_second: 2,
             password: "d=1",
-            habit: Habit::Wandering,
+            selection: NodeSelection::Roaming,
         };
         let load = Load::start(&pool, &options, 7);
-        let mut scene = Self { pool, prometheus: Prometheus::start().await?, load };
-        scene.watch()?;
-        scene.prometheus.has_seen_enough().await?;
-        Ok(scene)
+        let mut fixture = Self { pool, prometheus: Prometheus::start().await?, load };
+        fixture.watch()?;
+        fixture.prometheus.wait_for_scrapes().await?;
+        Ok(fixture)
     }
 
     fn watch(&mut self) -> Result<()> {
         let members = self.pool.members();
         let nodes: Vec<&NodeProcess> = members.iter().map(|member| &member.process).collect();
-        self.prometheus.watch(&nodes)
+        self.prometheus.set_targets(&nodes)
     }
 
     async fn bad_shares(&self) -> Result<()> {
@@ -63,12 +63,12 @@ impl Scene {
         // An unknown job does not cause a ban, so the share can be repeated indefinitely.
         let share = json!({"id": 9, "method": "mining.submit",
             "params": ["bad", "ffffffffffff", "00000000000000ff"]});
-        let told = self.prometheus.fires(&["RejectRateHigh"]);
-        tokio::pin!(told);
+        let firing = self.prometheus.wait_firing(&["RejectRateHigh"]);
+        tokio::pin!(firing);
         let mut ticks = tokio::time::interval(std::time::Duration::from_millis(100));
         loop {
             tokio::select! {
-                told = &mut told => return told,
+                firing = &mut firing => return firing,
                 _ = ticks.tick() => miner.send(&share).await?,
             }
         }
@@ -76,71 +76,70 @@ impl Scene {
 
     async fn drained(&self) -> Result<()> {
         let process = &self.pool.member(2)?.process;
-        process.tell(&["node", "drain"], &["--over", "0s"])?;
-        self.prometheus.fires(&["DrainedTooLong"]).await?;
-        process.tell(&["node", "undrain"], &[])?;
-        self.prometheus.is_over(&["DrainedTooLong"]).await
+        process.run_cli(&["node", "drain"], &["--over", "0s"])?;
+        self.prometheus.wait_firing(&["DrainedTooLong"]).await?;
+        process.run_cli(&["node", "undrain"], &[])?;
+        self.prometheus.wait_resolved(&["DrainedTooLong"]).await
     }
 
     async fn daemon_down(&self) -> Result<()> {
         let alerts = ["DaemonUnhealthy", "TemplateStale"];
         let switch = |on| self.pool.network.control("daemon", json!({"daemon": 0, "on": on}));
         switch(false).await?;
-        self.prometheus.fires(&alerts).await?;
+        self.prometheus.wait_firing(&alerts).await?;
         switch(true).await?;
-        self.prometheus.is_over(&alerts).await
+        self.prometheus.wait_resolved(&alerts).await
     }
 
     async fn paused(&self) -> Result<()> {
         let process = &self.pool.member(3)?.process;
-        process.tell(&["payout", "pause"], &["--reason", "a rehearsal"])?;
-        self.prometheus.fires(&["PayoutsPaused"]).await?;
-        process.tell(&["payout", "resume"], &[])?;
-        self.prometheus.is_over(&["PayoutsPaused"]).await
+        process.run_cli(&["payout", "pause"], &["--reason", "a rehearsal"])?;
+        self.prometheus.wait_firing(&["PayoutsPaused"]).await?;
+        process.run_cli(&["payout", "resume"], &[])?;
+        self.prometheus.wait_resolved(&["PayoutsPaused"]).await
     }
 
     /// Kills a follower and then the leader. In the other order, the last node could be a leader
     /// that keeps reporting itself as one.
-    async fn deaths(&mut self) -> Result<()> {
+    async fn node_failures(&mut self) -> Result<()> {
         let alerts = ["NodeDown", "NoLeader", "InsufficientMembers", "NoSharesAccepted"];
         let first = self.pool.member(self.pool.leader().await? % 3 + 1)?;
         first.process.kill().await;
-        self.prometheus.fires(&alerts[..1]).await?;
+        self.prometheus.wait_firing(&alerts[..1]).await?;
         // A slow scrape of a survivor can raise it briefly.
-        self.prometheus.is_over(&["InsufficientMembers"]).await?;
+        self.prometheus.wait_resolved(&["InsufficientMembers"]).await?;
         let leader = wait::until("a survivor leads", DEADLINE, || async {
             Ok(self.pool.leader_now().await.filter(|id| *id != first.id))
         })
         .await?;
         let second = self.pool.member(leader)?;
         second.process.kill().await;
-        self.prometheus.fires(&alerts).await?;
+        self.prometheus.wait_firing(&alerts).await?;
         for member in [first, second] {
             member.process.start(&[]).await?;
         }
         self.watch()?;
         self.pool.wait_healthy(HEALING_DEADLINE).await?;
-        self.prometheus.is_over(&alerts).await
+        self.prometheus.wait_resolved(&alerts).await
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_befalls_nodes_and_daemons_raises_the_alert_that_says_so() -> Result<()> {
-    let mut scene = Scene::begin().await?;
-    scene.prometheus.fires(&["NoBackup"]).await?;
-    none_fires_except(&scene.prometheus, &["NoBackup"]).await?;
-    scene.bad_shares().await?;
-    scene.drained().await?;
-    scene.daemon_down().await?;
-    scene.paused().await?;
-    scene.deaths().await?;
-    scene.load.stop().await;
+async fn node_and_daemon_failures_raise_alerts() -> Result<()> {
+    let mut fixture = AlertFixture::begin().await?;
+    fixture.prometheus.wait_firing(&["NoBackup"]).await?;
+    none_fires_except(&fixture.prometheus, &["NoBackup"]).await?;
+    fixture.bad_shares().await?;
+    fixture.drained().await?;
+    fixture.daemon_down().await?;
+    fixture.paused().await?;
+    fixture.node_failures().await?;
+    fixture.load.stop().await;
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_alerts() -> Result<()>
-{
+async fn diverged_node_exits_and_raises_alerts_after_restart() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         election_timeout_ms: ELECTION_TIMEOUT_MS,
         ..ClusterOptions::default()
@@ -151,41 +150,41 @@ async fn a_node_with_wrong_books_is_gone_at_once_and_its_next_start_raises_the_a
         depth: 4,
         shares_per_second: 8,
         password: "d=1",
-        habit: Habit::Wandering,
+        selection: NodeSelection::Roaming,
     };
     let load = Load::start(&pool, &options, 7);
-    let wrong = pool.member(pool.leader().await? % 3 + 1)?;
-    wrong.order_faults("spoil_state\n")?;
+    let corrupted = pool.member(pool.leader().await? % 3 + 1)?;
+    corrupted.set_faults("spoil_state\n")?;
     wait::until("the node ends", 2 * DEADLINE, || async {
-        Ok((!wrong.process.is_running().await).then_some(()))
+        Ok((!corrupted.process.is_running().await).then_some(()))
     })
     .await?;
-    wrong.order_faults("")?;
+    corrupted.set_faults("")?;
     // Restart the node, as its supervisor would.
-    wrong.process.start(&[]).await?;
+    corrupted.process.start(&[]).await?;
     let mut prometheus = Prometheus::start().await?;
     let members = pool.members();
     let nodes: Vec<&NodeProcess> = members.iter().map(|member| &member.process).collect();
-    prometheus.watch(&nodes)?;
-    prometheus.fires(&["LedgerDiverged", "NodeStopped"]).await?;
+    prometheus.set_targets(&nodes)?;
+    prometheus.wait_firing(&["LedgerDiverged", "NodeStopped"]).await?;
     // This alert fires until the other two nodes have been scraped once.
-    prometheus.is_over(&["InsufficientMembers"]).await?;
-    let alive = wrong.process.probe("/livez").await?;
-    let ready = wrong.process.probe("/readyz").await?;
+    prometheus.wait_resolved(&["InsufficientMembers"]).await?;
+    let alive = corrupted.process.probe("/livez").await?;
+    let ready = corrupted.process.probe("/readyz").await?;
     ensure!((alive, ready) == (200, 503), "{alive} and {ready}");
-    let refused = wrong.process.refusal(&["node", "status"], &[])?;
-    ensure!(refused.contains("cluster replace"), "{refused}");
-    ensure!(wrong.process.stop().await, "it does not end when it is told to");
+    let error = corrupted.process.cli_error(&["node", "status"], &[])?;
+    ensure!(error.contains("cluster replace"), "{error}");
+    ensure!(corrupted.process.stop().await, "it does not end when it is told to");
     load.stop().await;
     Ok(())
 }
 
-async fn watched(options: PoolOptions) -> Result<(Pool, Prometheus)> {
+async fn monitored_pool(options: PoolOptions) -> Result<(Pool, Prometheus)> {
     let pool = Pool::start(options).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let mut prometheus = Prometheus::start().await?;
-    prometheus.watch(&[&pool.node])?;
-    prometheus.has_seen_enough().await?;
+    prometheus.set_targets(&[&pool.node])?;
+    prometheus.wait_for_scrapes().await?;
     // `TemplateStale` is expected because no blocks arrive, and `NoBackup` because backups are not
     // configured.
     none_fires_except(&prometheus, &["TemplateStale", "NoBackup"]).await?;
@@ -205,52 +204,53 @@ async fn none_fires_except(prometheus: &Prometheus, allowed: &[&str]) -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn payouts_that_wait_for_a_person_and_coins_that_somebody_takes_raise_alerts() -> Result<()> {
-    let (pool, prometheus) = watched(hashing_options()).await?;
+async fn pending_approval_and_foreign_spend_raise_alerts() -> Result<()> {
+    let (pool, prometheus) = monitored_pool(hashing_options()).await?;
     let node = &pool.node;
-    node.apply("payout_approval_above_atomic = 0")?;
+    node.apply_settings("payout_approval_above_atomic = 0")?;
     find_block(&pool).await?;
-    mine_until(&pool, "a payout waits", "/api/v1/pool", |answer| {
-        (answer["payouts"]["open"]["awaits_approval"] == json!(true)).then_some(())
+    mine_until(&pool, "a payout waits", "/api/v1/pool", |response| {
+        (response["payouts"]["open"]["awaits_approval"] == json!(true)).then_some(())
     })
     .await?;
-    prometheus.fires(&["ApprovalWanted", "PayoutStuck"]).await?;
-    node.tell(&["payout", "approve"], &[])?;
-    mine_until_quiet(&pool).await?;
-    prometheus.is_over(&["ApprovalWanted", "PayoutStuck"]).await?;
+    prometheus.wait_firing(&["ApprovalWanted", "PayoutStuck"]).await?;
+    node.run_cli(&["payout", "approve"], &[])?;
+    mine_until_paid(&pool).await?;
+    prometheus.wait_resolved(&["ApprovalWanted", "PayoutStuck"]).await?;
 
     pool.control("foreign_spend", json!({"amount_atomic": 1})).await?;
     find_block(&pool).await?;
-    mine_until(&pool, "payouts are paused", "/api/v1/pool", |answer| {
-        answer["payouts"]["paused_reason"].as_str().map(drop)
+    mine_until(&pool, "payouts are paused", "/api/v1/pool", |response| {
+        response["payouts"]["paused_reason"].as_str().map(drop)
     })
     .await?;
-    prometheus.fires(&["ForeignSpend", "PayoutsPaused"]).await
+    prometheus.wait_firing(&["ForeignSpend", "PayoutsPaused"]).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts() -> Result<()> {
-    let options = PoolOptions { payout_threshold_atomic: OUT_OF_REACH, ..hashing_options() };
-    let (pool, prometheus) = watched(options).await?;
+async fn underfunded_wallet_and_stray_block_raise_alerts() -> Result<()> {
+    let options =
+        PoolOptions { payout_threshold_atomic: UNREACHABLE_THRESHOLD, ..hashing_options() };
+    let (pool, prometheus) = monitored_pool(options).await?;
     let node = &pool.node;
     find_block(&pool).await?;
-    mine_until(&pool, "the block is settled", "/api/v1/pool", |answer| {
-        (answer["totals"]["blocks_maturing"] == json!(0)).then_some(())
+    mine_until(&pool, "the block is settled", "/api/v1/pool", |response| {
+        (response["totals"]["blocks_maturing"] == json!(0)).then_some(())
     })
     .await?;
     let uncovered =
         [MINERS[1], "--credit", "5000 XEL", "--account", "deposits", "--force", "--reason", "test"];
-    node.tell(&["miner", "adjust"], &uncovered)?;
+    node.run_cli(&["miner", "adjust"], &uncovered)?;
     let file = std::fs::read_to_string(node.config_file())?;
-    let low = file.replace(&OUT_OF_REACH.to_string(), "1000000");
+    let low = file.replace(&UNREACHABLE_THRESHOLD.to_string(), "1000000");
     std::fs::write(node.config_file(), low)?;
-    node.tell(&["pool", "apply"], &["--yes"])?;
-    let firing = prometheus.fires(&["WalletBelowLiabilities"]);
-    mined_while(&pool, firing).await?;
+    node.run_cli(&["pool", "apply"], &["--yes"])?;
+    let firing = prometheus.wait_firing(&["WalletBelowLiabilities"]);
+    mine_during(&pool, firing).await?;
 
     let miner = json!({"count": 1, "miner": pool.network.addresses.pool_address});
     pool.control("produce_blocks", miner).await?;
-    mined_while(&pool, prometheus.fires(&["StrayBlocks"])).await?;
+    mine_during(&pool, prometheus.wait_firing(&["StrayBlocks"])).await?;
     let owed = pool.api("/api/v1/pool").await?;
     let owed = atomic(&owed["accounts"]["balances_atomic"]).context("balances")?;
     ensure!(owed > 0, "nobody is owed anything");
@@ -258,8 +258,8 @@ async fn a_wallet_that_covers_too_little_and_a_block_nobody_booked_raise_alerts(
 }
 
 /// Produces blocks until `condition` completes.
-async fn mined_while(pool: &Pool, what: impl Future<Output = Result<()>>) -> Result<()> {
-    tokio::pin!(what);
+async fn mine_during(pool: &Pool, condition: impl Future<Output = Result<()>>) -> Result<()> {
+    tokio::pin!(condition);
     let mining = async {
         wait::until("never", 2 * DEADLINE, || async {
             let one = json!({"count": 1});
@@ -270,7 +270,7 @@ async fn mined_while(pool: &Pool, what: impl Future<Output = Result<()>>) -> Res
         .map(drop)
     };
     tokio::select! {
-        what = &mut what => what,
+        result = &mut condition => result,
         mining = mining => mining,
     }
 }

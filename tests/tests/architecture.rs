@@ -89,7 +89,7 @@ fn metadata() -> Metadata {
 #[test]
 fn crates_depend_only_along_the_allowed_edges() {
     let metadata = metadata();
-    let ours: BTreeSet<String> =
+    let workspace: BTreeSet<String> =
         metadata.workspace_packages().iter().map(|package| package.name.to_string()).collect();
     let known: BTreeSet<String> = ALLOWED
         .iter()
@@ -97,21 +97,25 @@ fn crates_depend_only_along_the_allowed_edges() {
         .chain(MAY_USE_ALL.iter().copied())
         .map(String::from)
         .collect();
-    assert_eq!(ours, known, "the crate map of ARCHITECTURE and this table must name every crate");
+    assert_eq!(
+        workspace, known,
+        "the crate map of ARCHITECTURE and this table must name every crate"
+    );
 
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for package in metadata.workspace_packages() {
         let Some((_, allowed)) = ALLOWED.iter().find(|(name, _)| *name == package.name.as_str())
         else {
             continue;
         };
         for dependency in &package.dependencies {
-            if ours.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str()) {
-                wrong.push(format!("{} -> {}", package.name, dependency.name));
+            if workspace.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str())
+            {
+                violations.push(format!("{} -> {}", package.name, dependency.name));
             }
         }
     }
-    assert!(wrong.is_empty(), "edges that the architecture does not allow: {wrong:?}");
+    assert!(violations.is_empty(), "edges that the architecture does not allow: {violations:?}");
 }
 
 #[test]
@@ -127,8 +131,8 @@ fn pure_crates_stay_pure() {
             .find(|package| package.name.as_str() == *crate_name)
             .unwrap_or_else(|| panic!("no crate {crate_name}"));
         let mut reached = BTreeSet::new();
-        let mut open = vec![&start.id];
-        while let Some(id) = open.pop() {
+        let mut pending = vec![&start.id];
+        while let Some(id) = pending.pop() {
             if !reached.insert(names[id]) {
                 continue;
             }
@@ -137,7 +141,7 @@ fn pure_crates_stay_pure() {
                 let is_normal =
                     dependency.dep_kinds.iter().any(|kind| kind.kind == DependencyKind::Normal);
                 if is_normal {
-                    open.push(&dependency.pkg);
+                    pending.push(&dependency.pkg);
                 }
             }
         }
@@ -172,12 +176,12 @@ fn randomx_is_not_built_for_the_cpu_of_the_build_host() {
 #[test]
 fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
     let metadata = metadata();
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for package in metadata.workspace_packages() {
         let binaries = package.targets.iter().filter(|target| target.is_test());
         let roots: Vec<_> = binaries.map(|target| &target.src_path).collect();
         if roots.len() > 1 {
-            wrong.push(format!("{}: {roots:?}", package.name));
+            violations.push(format!("{}: {roots:?}", package.name));
         }
         for main in roots.iter().filter(|root| root.ends_with("main.rs")) {
             let declared = std::fs::read_to_string(main).expect("read main.rs");
@@ -187,17 +191,17 @@ fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
                 let is_module = path.extension() == Some("rs") || path.join("mod.rs").exists();
                 let line = format!("mod {};", path.file_stem().expect("a name"));
                 if is_module && path != **main && !declared.contains(&line) {
-                    wrong.push(format!("{main} lacks `{line}`"));
+                    violations.push(format!("{main} lacks `{line}`"));
                 }
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 #[test]
-fn source_files_hold_one_idea_each() {
-    let mut wrong = Vec::new();
+fn source_files_follow_conventions() {
+    let mut violations = Vec::new();
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
         let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
@@ -205,25 +209,25 @@ fn source_files_hold_one_idea_each() {
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {
-            wrong.push(format!("{name}: {lines} lines, 500 at most"));
+            violations.push(format!("{name}: {lines} lines, 500 at most"));
         }
         // A `tests.rs` module is described by its parent.
         if !text.starts_with("//!") && !text.starts_with("#!") && !name.ends_with("/tests.rs") {
-            wrong.push(format!("{name}: does not begin with a module comment"));
+            violations.push(format!("{name}: does not begin with a module comment"));
         }
         for (number, line) in text.lines().enumerate().filter(|_| !is_test) {
             // Split so that this file does not match itself.
             for mark in [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimple", "mented!")] {
                 if line.contains(mark) {
-                    wrong.push(format!("{name}:{}: {mark}", number + 1));
+                    violations.push(format!("{name}:{}: {mark}", number + 1));
                 }
             }
         }
         if text.contains(concat!("#[ig", "nore")) {
-            wrong.push(format!("{name}: an ignored test"));
+            violations.push(format!("{name}: an ignored test"));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 /// Clippy flags the calls listed in `clippy.toml`; this test catches a crate that does not enable
@@ -248,13 +252,13 @@ fn is_tool(name: &str) -> bool {
 
 fn source_files() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut open: Vec<PathBuf> =
+    let mut pending: Vec<PathBuf> =
         ["proto", "cluster", "node", "tests"].iter().map(|name| root().join(name)).collect();
-    while let Some(directory) = open.pop() {
+    while let Some(directory) = pending.pop() {
         for entry in std::fs::read_dir(directory).expect("list a directory") {
             let path = entry.expect("an entry").path();
             if path.is_dir() {
-                open.push(path);
+                pending.push(path);
             } else if path.extension().is_some_and(|extension| extension == "rs") {
                 files.push(path);
             }

@@ -1,8 +1,8 @@
 //! Tests archiving and pruning, with in-process archivers and with a cluster of real nodes.
 
+mod archivers;
 mod backups;
 mod coins;
-mod keepers;
+mod fixture;
 mod nodes;
 mod queries;
-mod scene;

@@ -11,27 +11,27 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 #[track_caller]
-fn check(output: &Output, code: i32, expected: &str) {
+fn assert_fails(output: &Output, code: i32, expected: &str) {
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(text.contains(expected), "`{text}` does not contain `{expected}`");
     assert_eq!(output.status.code(), Some(code), "{text}");
 }
 
 #[test]
-fn a_wrong_configuration_ends_with_64_and_names_the_place() -> Result<()> {
+fn invalid_config_exits_with_64_and_reports_the_location() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("pool.toml");
     let path = file.display().to_string();
-    check(&run(&["config", "check", &path])?, 64, "read configuration file");
+    assert_fails(&run(&["config", "check", &path])?, 64, "read configuration file");
     std::fs::write(&file, "[pool]\nnetwerk = \"mainnet\"\n")?;
-    check(
+    assert_fails(
         &run(&["config", "check", &path])?,
         64,
         "line 2, column 1: unknown key `netwerk`; did you mean `network`?",
     );
-    check(&run(&["run", &path])?, 64, "did you mean `network`?");
-    check(&run(&["pow", "hash", "zz"])?, 1, "expected hexadecimal digits");
-    check(&run(&["pow", "hash", "00"])?, 1, "expected 112 bytes, got 1");
+    assert_fails(&run(&["run", &path])?, 64, "did you mean `network`?");
+    assert_fails(&run(&["pow", "hash", "zz"])?, 1, "expected hexadecimal digits");
+    assert_fails(&run(&["pow", "hash", "00"])?, 1, "expected 112 bytes, got 1");
     let example = run(&["config", "example"])?;
     std::fs::write(&file, &example.stdout)?;
     ensure!(run(&["config", "check", &path])?.status.success());
@@ -39,7 +39,7 @@ fn a_wrong_configuration_ends_with_64_and_names_the_place() -> Result<()> {
 }
 
 #[test]
-fn the_zero_work_has_the_official_hash() -> Result<()> {
+fn all_zero_work_matches_the_reference_hash() -> Result<()> {
     let zero = "0".repeat(224);
     for (algorithm, hash) in [
         ("v2", "7edb70f0748573902728a4691e9e2d7e4043ee34c823a11390d3d6e15fbe921b"),
@@ -52,7 +52,7 @@ fn the_zero_work_has_the_official_hash() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_daemon_of_another_network_and_a_foreign_or_newer_directory_are_refused() -> Result<()> {
+async fn wrong_network_and_incompatible_data_directory_are_rejected() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await);
     let config = std::fs::read_to_string(pool.config_file())?;
@@ -63,17 +63,21 @@ async fn a_daemon_of_another_network_and_a_foreign_or_newer_directory_are_refuse
 
     // An address is valid on every test network, so only the daemon reveals the mismatch.
     std::fs::write(&file, config.replace("\"devnet\"", "\"testnet\""))?;
-    check(&run(&["run", &path])?, 64, "is on devnet, but the pool is configured for testnet");
+    assert_fails(
+        &run(&["run", &path])?,
+        64,
+        "is on devnet, but the pool is configured for testnet",
+    );
 
     let data = pool.config_file().with_file_name("data");
     let other = config
         .replace(&pool.network.addresses.pool_address, MINERS[0])
         .replace("\"data\"", &format!("{:?}", data.display().to_string()));
     std::fs::write(&file, &other)?;
-    check(&run(&["run", &path])?, 64, "but the ledger has");
+    assert_fails(&run(&["run", &path])?, 64, "but the ledger has");
 
     std::fs::write(&file, other.replace("[node]\n", "[node]\nid = 2\n"))?;
-    check(&run(&["run", &path])?, 1, "node 1");
+    assert_fails(&run(&["run", &path])?, 1, "node 1");
 
     let header = data.join("FORMAT");
     let text = std::fs::read_to_string(&header)?;
@@ -81,18 +85,18 @@ async fn a_daemon_of_another_network_and_a_foreign_or_newer_directory_are_refuse
     let (version, rest) = rest.split_once('\n').context("no line")?;
     let newer = format!("{magic} 9{version}\n{rest}");
     std::fs::write(&header, newer)?;
-    check(&run(&["run", &pool.config_file().display().to_string()])?, 1, "newer");
+    assert_fails(&run(&["run", &pool.config_file().display().to_string()])?, 1, "newer");
     std::fs::write(&header, text)?;
     pool.start_node(&[]).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn strangers_on_the_miners_port_cost_only_their_own_connection() -> Result<()> {
+async fn garbage_on_the_stratum_port_does_not_affect_other_miners() -> Result<()> {
     let pool = Pool::start(PoolOptions::default()).await?;
     pool.control("produce_blocks", json!({"count": 1})).await?;
     let mut honest = ScriptedMiner::connect(pool.stratum(), MINERS[0], "honest", "x").await?;
     let mut half_open = Vec::new();
-    let strangers: [Vec<u8>; 6] = [
+    let payloads: [Vec<u8>; 6] = [
         vec![b'x'; 1 << 20],
         (0..=255).collect(),
         format!("{}\n", "[".repeat(10_000)).into_bytes(),
@@ -100,21 +104,21 @@ async fn strangers_on_the_miners_port_cost_only_their_own_connection() -> Result
         b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03".to_vec(),
         b"{\"id\":1,\"method\":\"mining.submit\",\"params\":[\"w\",\"j\",\"0\"]}\n".to_vec(),
     ];
-    for bytes in strangers.iter().cycle().take(60) {
-        let mut stranger = TcpStream::connect(pool.stratum()).await?;
+    for bytes in payloads.iter().cycle().take(60) {
+        let mut client = TcpStream::connect(pool.stratum()).await?;
         // The pool may close the connection before the write completes.
-        let _ = stranger.write_all(bytes).await;
-        half_open.push(stranger);
+        let _ = client.write_all(bytes).await;
+        half_open.push(client);
     }
     for address in
         ["xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet:broken", ""]
     {
-        let refused = ScriptedMiner::connect(pool.stratum(), address, "w", "x").await;
-        ensure!(refused.is_err(), "{address} was let in");
+        let login = ScriptedMiner::connect(pool.stratum(), address, "w", "x").await;
+        ensure!(login.is_err(), "{address} was let in");
     }
     honest.submit_fresh(20).await?;
-    honest.read_answers().await?;
-    ensure!(honest.accepted == 20, "an honest miner suffered: {:?}", honest.refused);
+    honest.read_responses().await?;
+    ensure!(honest.accepted == 20, "an honest miner suffered: {:?}", honest.rejected);
     let shares = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?["shares"].clone();
     ensure!(shares == json!(20), "{shares} shares are in the ledger");
     // The pool must have closed the connection that sent the oversized line.

@@ -4,8 +4,8 @@
 //! `RAFTPOOL_TEST_SEED=7` repeats a random run. `RAFTPOOL_TEST_SEEDS=100` runs that many new seeds
 //! (`make chaos SEEDS=100`).
 
-mod broken_off;
 mod controls;
+mod interrupted;
 mod liveness;
 mod mixed;
 mod single;

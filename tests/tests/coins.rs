@@ -11,14 +11,14 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::names::{ask, texts};
+use raftpool_tests::dns_client::{query, texts};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{
-    Through, atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    PoolView, atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::switches::SIMCOIN;
 use raftpool_tests::wait;
@@ -47,22 +47,22 @@ async fn a_coin_added_to_a_running_cluster_is_mined_and_paid_independently() -> 
         let blocks = json!({"count": 2});
         network.control("produce_blocks", blocks).await?;
     }
-    let done = run(&pool, &sim).await;
-    if done.is_err() {
+    let result = run(&pool, &sim).await;
+    if result.is_err() {
         pool.keep_files();
     }
-    done
+    result
 }
 
 async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     add_coin(pool, sim).await?;
     let (first, third) = (pool.member(1)?, pool.member(3)?);
-    let first_sim = first.process.of_coin(SIMCOIN)?;
-    let xelis = Through { network: &pool.network, node: &first.process };
-    let simcoin = Through { network: sim, node: &first_sim };
+    let first_sim = first.process.for_coin(SIMCOIN)?;
+    let xelis = PoolView { network: &pool.network, node: &first.process };
+    let simcoin = PoolView { network: sim, node: &first_sim };
 
     // The leader pays the coin although it has no section for it.
-    pool.insist(&["transfer"], &["3"]).await?;
+    pool.retry_command(&["transfer"], &["3"]).await?;
     let paid = mine_and_pay(simcoin).await?;
     let untouched = xelis.node.api("/api/v1/pool").await?;
     ensure!(untouched["totals"]["blocks"] == 0, "{untouched}");
@@ -70,37 +70,37 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     // The leader dies while a block is unsettled.
     find_block(simcoin).await?;
     third.process.kill().await;
-    mine_until_quiet(simcoin).await?;
+    mine_until_paid(simcoin).await?;
     ensure!(audit_payouts(simcoin).await? >= 2, "one payout is missing");
     let paid_later = paid_atomic(simcoin.node).await?;
     ensure!(paid_later > paid, "the second block was not paid");
 
     // It restarts with a section that has the wrong address, while the coin's daemon is down.
     sim.control("daemon", json!({"on": false})).await?;
-    append(&third.process, &section(sim, MINERS[1]))?;
+    append(&third.process, &coin_section(sim, MINERS[1]))?;
     third.process.start(&[]).await?;
     wait::until("node 3 reports the contradiction", DEADLINE, || async {
-        holds(&third.process.log(), "coins.simcoin.pool.address is")?;
+        ensure_contains(&third.process.log(), "coins.simcoin.pool.address is")?;
         Ok((third.process.probe("/readyz").await? == 200).then_some(()))
     })
     .await?;
-    let third_sim = third.process.of_coin(SIMCOIN)?;
+    let third_sim = third.process.for_coin(SIMCOIN)?;
     ensure!(third_sim.stratum().is_none(), "it mines for another pool");
     let paid_xelis = mine_and_pay(xelis).await?;
     ensure!(paid_atomic(simcoin.node).await? == paid_later);
-    pool.wait_same_books().await?;
+    pool.wait_for_same_ledger().await?;
     commands::inspect(&first.process)?;
 
     let restored = restore(pool, sim).await?;
     ensure!(paid_atomic(&restored).await? == paid_xelis);
-    let restored_sim = restored.of_coin(SIMCOIN)?;
+    let restored_sim = restored.for_coin(SIMCOIN)?;
     ensure!(paid_atomic(&restored_sim).await? == paid_later);
     for node in [&restored, &restored_sim] {
         let summary = node.api("/api/v1/pool").await?;
         ensure!(summary["payouts"]["paused_reason"].is_string(), "{summary}");
     }
     commands::change(&restored)?;
-    restored.verify_books()?;
+    restored.verify_ledger()?;
     ensure!(restored.stop().await, "the restored node ended badly");
     commands::export(&restored)
 }
@@ -110,23 +110,23 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
 async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let third = pool.member(3)?;
     let third = &third.process;
-    ensure!(coins_of(third).await? == [json!(["xelis", "XEL", 8, true])]);
+    ensure!(list_coins(third).await? == [json!(["xelis", "XEL", 8, true])]);
     for id in [1, 2] {
         let member = pool.member(id)?;
         ensure!(member.process.stop().await, "node {id} ended badly");
-        append(&member.process, &section(sim, &sim.addresses.pool_address))?;
+        append(&member.process, &coin_section(sim, &sim.addresses.pool_address))?;
         member.process.start(&[]).await?;
-        until_mined(&member.process).await?;
+        wait_for_listeners(&member.process).await?;
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
     wait::until("node 3 lists the coin", DEADLINE, || async {
-        let coins = coins_of(third).await?;
+        let coins = list_coins(third).await?;
         let expected = json!([SIMCOIN, "SIM", 12, false]);
         ensure!(coins.get(1) == Some(&expected), "{coins:?}");
         Ok(Some(()))
     })
     .await?;
-    let third_sim = third.of_coin(SIMCOIN)?;
+    let third_sim = third.for_coin(SIMCOIN)?;
     ensure!(third_sim.stratum().is_none(), "it has no section");
     let summary = third_sim.api("/api/v1/pool").await?;
     ensure!(summary["settings"]["schemes"][0]["fee_bps"] == 300, "{summary}");
@@ -134,26 +134,26 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let server = third.addresses().and_then(|all| all.dns).context("DNS")?;
     let serving = BTreeSet::from(["192.0.2.1", "192.0.2.2"].map(String::from));
     wait::until("the coin's name has its nodes", DEADLINE, || async {
-        let response = ask(server, "simcoin.pool.example.", RecordType::A).await?;
+        let response = query(server, "simcoin.pool.example.", RecordType::A).await?;
         Ok(response.filter(|it| texts(it) == serving).map(drop))
     })
     .await?;
     let metrics = pool.member(1)?.process.metrics().await?;
     let mut lines = metrics.lines();
-    let is_of_coin =
+    let has_coin_label =
         |line: &str| line.starts_with("raftpool_stratum_") && line.contains("coin=\"simcoin\"");
-    ensure!(lines.any(is_of_coin), "{metrics}");
+    ensure!(lines.any(has_coin_label), "{metrics}");
     Ok(())
 }
 
 /// Finds the coin's first block and waits for its payout. Returns the amount paid to the finder.
-async fn mine_and_pay(coin: Through<'_>) -> Result<u128> {
+async fn mine_and_pay(coin: PoolView<'_>) -> Result<u128> {
     let path = format!("/api/v1/blocks/{}", find_block(coin).await?);
     let reward = mine_until(coin, "the block settles", &path, |block| {
         atomic(&block["amount_atomic"]).filter(|_| block["status"] == "settled")
     })
     .await?;
-    mine_until_quiet(coin).await?;
+    mine_until_paid(coin).await?;
     ensure!(audit_payouts(coin).await? >= 1, "nothing was paid");
     let summary = coin.node.api("/api/v1/pool").await?;
     let fee_bps = summary["settings"]["schemes"][0]["fee_bps"].as_u64();
@@ -168,26 +168,26 @@ async fn mine_and_pay(coin: Through<'_>) -> Result<u128> {
 /// Starts a standalone node from a new backup of node 1.
 async fn restore(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<NodeProcess> {
     let first = pool.member(1)?;
-    let created = first.process.tell(&["backup", "create"], &[])?;
+    let created = first.process.run_cli(&["backup", "create"], &[])?;
     let (name, _) = created.split_once(": ").context("the backup's name")?;
     let backup = first.directory().join("backups").join(name);
     let directory = pool.root().join("restored");
     std::fs::create_dir(&directory)?;
     let node = NodeProcess::new("restored", &directory, Vec::new())?;
     let (addresses, password) = (&pool.network.addresses, pool.network.password_file());
-    let text = configuration::alone(&hashing_options(), addresses, password);
+    let text = configuration::standalone(&hashing_options(), addresses, password);
     let text = text.replace("[node]\n", "[node]\nid = 9\n");
     std::fs::write(node.config_file(), text)?;
-    append(&node, &section(sim, &sim.addresses.pool_address))?;
-    let steps = node.tell(&["backup", "restore"], &[&backup.display().to_string()])?;
-    holds(&steps, "payout reconcile CONFIG --coin xelis")?;
-    holds(&steps, "payout reconcile CONFIG --coin simcoin")?;
+    append(&node, &coin_section(sim, &sim.addresses.pool_address))?;
+    let steps = node.run_cli(&["backup", "restore"], &[&backup.display().to_string()])?;
+    ensure_contains(&steps, "payout reconcile CONFIG --coin xelis")?;
+    ensure_contains(&steps, "payout reconcile CONFIG --coin simcoin")?;
     node.start(&[]).await?;
-    until_mined(&node).await?;
+    wait_for_listeners(&node).await?;
     Ok(node)
 }
 
-fn section(sim: &SimulatedNetwork, address: &str) -> String {
+fn coin_section(sim: &SimulatedNetwork, address: &str) -> String {
     let (daemon, wallet) = (&sim.addresses.daemon, &sim.addresses.wallet);
     let password_file = sim.password_file();
     format!(
@@ -215,8 +215,8 @@ fn append(node: &NodeProcess, text: &str) -> Result<()> {
     Ok(std::fs::write(file, before + text)?)
 }
 
-async fn until_mined(node: &NodeProcess) -> Result<()> {
-    let sim = node.of_coin(SIMCOIN)?;
+async fn wait_for_listeners(node: &NodeProcess) -> Result<()> {
+    let sim = node.for_coin(SIMCOIN)?;
     wait::until("both coins have listeners", DEADLINE, || async {
         Ok(node.stratum().and(sim.stratum()).map(drop))
     })
@@ -224,7 +224,7 @@ async fn until_mined(node: &NodeProcess) -> Result<()> {
 }
 
 /// Returns the name, symbol, decimals and `is_default` of each coin.
-async fn coins_of(node: &NodeProcess) -> Result<Vec<Value>> {
+async fn list_coins(node: &NodeProcess) -> Result<Vec<Value>> {
     let list = node.api("/api/v1/coins").await?;
     let coins = list["coins"].as_array().context("coins")?.iter();
     let row = |it: &Value| json!([it["name"], it["symbol"], it["decimals"], it["is_default"]]);

@@ -9,11 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::environment::number;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions, tail};
-use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::scenario::{find_block, hashing_options, mine_until_paid};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -33,21 +33,21 @@ bonus = { fee_part_bps = 1000 }
 ";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()> {
+async fn responses_match_openapi_schema() -> Result<()> {
     let pool = Pool::start(options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let paid = find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let maturing = find_block(&pool).await?;
     let api = pool.node.addresses().context("the node's addresses")?.api;
     let owner = Owner::with_work(pool.stratum(), 7).await?;
     let session = owner.session(api).await?;
-    let account = Account::following(api, MINERS[0]).await?;
+    let account = Account::create_following(api, MINERS[0]).await?;
 
     let mut document = pool.api("/api/v1/openapi.json").await?;
     let payouts = pool.api("/api/v1/payouts").await?;
     let payout = payouts["items"][0]["id"].as_u64().context("a payout")?;
-    give_examples(&mut document, &|name| match name {
+    add_examples(&mut document, &|name| match name {
         "address" => vec![json!(owner.address), json!(MINERS[0])],
         "worker" => vec![json!("rig"), json!("finder")],
         "hash" => vec![json!(paid), json!(maturing)],
@@ -67,7 +67,7 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
 
     let seed = number("RAFTPOOL_TEST_SEED", SEED)?;
     println!("RAFTPOOL_TEST_SEED={seed}");
-    let run = tokio::process::Command::new(program()?)
+    let run = tokio::process::Command::new(schemathesis_path()?)
         .arg("--config-file")
         .arg(&settings)
         .args(["--no-color", "run"])
@@ -82,9 +82,13 @@ async fn whatever_is_asked_the_answers_are_those_of_the_document() -> Result<()>
         .output()
         .await
         .context("run schemathesis")?;
-    let told = String::from_utf8_lossy(&run.stdout);
-    ensure!(run.status.success(), "seed {seed}:\n{told}\n{}", String::from_utf8_lossy(&run.stderr));
-    println!("{}", tail(&told, 12));
+    let stdout = String::from_utf8_lossy(&run.stdout);
+    ensure!(
+        run.status.success(),
+        "seed {seed}:\n{stdout}\n{}",
+        String::from_utf8_lossy(&run.stderr)
+    );
+    println!("{}", tail(&stdout, 12));
     // Check that the node has not crashed, and has not stalled while serving stale responses.
     find_block(&pool).await?;
     Ok(())
@@ -107,17 +111,17 @@ struct Account {
 }
 
 impl Account {
-    async fn following(api: SocketAddr, address: &str) -> Result<Self> {
-        let mut visitor = Visitor::register(api, "miner").await?;
+    async fn create_following(api: SocketAddr, address: &str) -> Result<Self> {
+        let mut browser = TestBrowser::register(api, "miner").await?;
         let path = format!("/addresses/{address}");
-        visitor.send("PUT", &path, Value::Null).await?.expect(204)?;
-        let made = visitor.send("PUT", "/referrer", json!({"payee": address}));
-        made.await?.expect(200)?;
+        browser.send("PUT", &path, Value::Null).await?.expect(204)?;
+        let request = browser.send("PUT", "/referrer", json!({"payee": address}));
+        request.await?.expect(200)?;
         let group = json!({"name": "hall", "prefixes": [{"text": "fi"}]});
-        let group = visitor.send("POST", "/groups", group).await?.expect(201)?;
-        let made = visitor.send("POST", "/tokens", json!({"label": "contract"}));
-        let token = &made.await?.expect(201)?["secret"];
-        let (_, cookie) = visitor.cookie.split_once('=').context("a cookie")?;
+        let group = browser.send("POST", "/groups", group).await?.expect(201)?;
+        let request = browser.send("POST", "/tokens", json!({"label": "contract"}));
+        let token = &request.await?.expect(201)?["secret"];
+        let (_, cookie) = browser.cookie.split_once('=').context("a cookie")?;
         Ok(Self {
             group: group["id"].clone(),
             settings: format!(
@@ -128,18 +132,18 @@ impl Account {
 }
 
 /// Adds existing values as parameter examples, so that generated requests reach real resources.
-fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
+fn add_examples(document: &mut Value, examples_for: &dyn Fn(&str) -> Vec<Value>) {
     let paths = document["paths"].as_object_mut().into_iter().flatten();
     let operations = paths.flat_map(|(_, item)| item.as_object_mut().into_iter().flatten());
     for (_, operation) in operations {
         let parameters = operation.get_mut("parameters").and_then(Value::as_array_mut);
         for parameter in parameters.into_iter().flatten() {
-            let values = of(parameter["name"].as_str().unwrap_or_default());
+            let values = examples_for(parameter["name"].as_str().unwrap_or_default());
             if !values.is_empty() {
-                let named = values.into_iter().enumerate();
-                let named =
-                    named.map(|(place, value)| (place.to_string(), json!({"value": value})));
-                parameter["examples"] = Value::Object(named.collect());
+                let examples = values.into_iter().enumerate();
+                let examples =
+                    examples.map(|(index, value)| (index.to_string(), json!({"value": value})));
+                parameter["examples"] = Value::Object(examples.collect());
             }
         }
     }
@@ -147,14 +151,18 @@ fn give_examples(document: &mut Value, of: &dyn Fn(&str) -> Vec<Value>) {
 
 /// Returns the path of the installed schemathesis, which includes a hash of the pinned
 /// requirements.
-fn program() -> Result<PathBuf> {
+fn schemathesis_path() -> Result<PathBuf> {
     let pins = Path::new(env!("CARGO_MANIFEST_DIR")).join("schemathesis-requirements.txt");
     let digest = hex::encode(Sha256::digest(std::fs::read(pins)?));
     let cache = match std::env::var_os("RAFTPOOL_CACHE") {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME").context("HOME")?).join(".cache/raftpool"),
     };
-    let program = cache.join(format!("schemathesis-{}/bin/schemathesis", &digest[..16]));
-    ensure!(program.is_file(), "{} is missing; `make test-tools` installs it", program.display());
-    Ok(program)
+    let schemathesis_path = cache.join(format!("schemathesis-{}/bin/schemathesis", &digest[..16]));
+    ensure!(
+        schemathesis_path.is_file(),
+        "{} is missing; `make test-tools` installs it",
+        schemathesis_path.display()
+    );
+    Ok(schemathesis_path)
 }

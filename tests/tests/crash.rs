@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::random;
-use raftpool_tests::story::credited_by_worker;
+use raftpool_tests::scenario::credited_by_worker;
 use raftpool_tests::wait;
 use rand::Rng;
 
@@ -20,17 +20,17 @@ use rand::Rng;
 struct Tally {
     worker: String,
     accepted: u64,
-    unanswered: u64,
+    unacknowledged: u64,
 }
 
 /// Sends shares until the connection breaks.
 async fn mine(pool: std::net::SocketAddr, worker: String, depth: u64) -> Tally {
-    let mut tally = Tally { worker, accepted: 0, unanswered: 0 };
+    let mut tally = Tally { worker, accepted: 0, unacknowledged: 0 };
     let Ok(mut miner) = ScriptedMiner::connect(pool, MINERS[0], &tally.worker, "x").await else {
         return tally;
     };
     loop {
-        let missing = depth.saturating_sub(miner.unanswered());
+        let missing = depth.saturating_sub(miner.pending());
         let sent = miner.submit_fresh(missing).await;
         if sent.is_err() || miner.read_one(Duration::from_secs(10)).await.is_err() {
             break;
@@ -39,7 +39,7 @@ async fn mine(pool: std::net::SocketAddr, worker: String, depth: u64) -> Tally {
     // Responses sent before the crash may still be in the socket buffer.
     while miner.read_one(Duration::from_secs(1)).await.is_ok() {}
     tally.accepted = miner.accepted;
-    tally.unanswered = miner.unanswered();
+    tally.unacknowledged = miner.pending();
     tally
 }
 
@@ -79,19 +79,21 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
         pool.start_node(&[]).await.with_context(|| format!("restart after round {round}"))?;
     }
     let accepted: u64 = tallies.iter().map(|tally| tally.accepted).sum();
-    let unanswered: u64 = tallies.iter().map(|tally| tally.unanswered).sum();
-    println!("{rounds} kills: {accepted} shares answered accepted, {unanswered} without an answer");
+    let unacknowledged: u64 = tallies.iter().map(|tally| tally.unacknowledged).sum();
+    println!(
+        "{rounds} kills: {accepted} shares answered accepted, {unacknowledged} without an answer"
+    );
     ensure!(accepted > 0, "no share was accepted: the test shows nothing");
 
     let credited = credited_by_worker(&pool.node, MINERS[0]).await?;
-    for Tally { worker, accepted, unanswered } in &tallies {
+    for Tally { worker, accepted, unacknowledged } in &tallies {
         let credited = credited.get(worker).copied().unwrap_or(0);
         ensure!(*accepted <= credited, "{worker}: {accepted} accepted, only {credited} credited");
         ensure!(
-            credited <= accepted + unanswered,
-            "{worker}: {credited} credited, but only {accepted} accepted and {unanswered} unknown"
+            credited <= accepted + unacknowledged,
+            "{worker}: {credited} credited, but only {accepted} accepted and {unacknowledged} unknown"
         );
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()
+    pool.verify_ledger()
 }

@@ -14,8 +14,8 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_store::FORMAT_VERSION;
-use raftpool_tests::account::{PASSWORD, Visitor};
-use raftpool_tests::command::{holds, run, tell};
+use raftpool_tests::account::{PASSWORD, TestBrowser};
+use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
@@ -72,7 +72,7 @@ const BYTES_MAX: u64 = 400 << 10;
 const STORAGE: &str = "[storage]\nsnapshot_entries = 20\nlog_entries_kept = 10\n\
                        [backup]\ndirectory = \"backups\"\nafter_payouts = false\nkeep = 1\n";
 
-fn recorded(name: &str, extension: &str) -> PathBuf {
+fn recording_path(name: &str, extension: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("testdata/data-directories")
         .join(format!("{name}.{extension}"))
@@ -103,10 +103,10 @@ async fn extract(
     let directory = tempfile::tempdir()?;
     let options = PoolOptions { has_accounts, ..PoolOptions::default() };
     let network = SimulatedNetwork::start(directory.path(), &options).await?;
-    let text = configuration::alone(&options, &network.addresses, network.password_file());
+    let text = configuration::standalone(&options, &network.addresses, network.password_file());
     let node = NodeProcess::new("node", directory.path(), Vec::new())?;
     std::fs::write(node.config_file(), text + STORAGE)?;
-    let archive = recorded(name, "tar.gz");
+    let archive = recording_path(name, "tar.gz");
     tar(&["--extract", "--gzip"], &archive, directory.path())?;
     Ok((directory, network, node))
 }
@@ -117,7 +117,7 @@ async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     wait::until("miners are served", DEADLINE, || async { Ok(node.stratum()) }).await
 }
 
-fn backup_in(directory: &Path) -> Result<String> {
+fn latest_backup(directory: &Path) -> Result<String> {
     let mut backups = raftpool_store::list_backups(&directory.join("backups"))?;
     let backup = backups.pop().context("no backup")?;
     Ok(backup.path.display().to_string())
@@ -133,17 +133,18 @@ fn pruned_coins(status: &Value) -> Vec<&str> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> {
+async fn every_supported_version_has_a_small_recording() -> Result<()> {
     let [.., newest] = RECORDED;
     let is_current = newest.store_format + 1 >= FORMAT_VERSION;
     ensure!(is_current, "a released format is missing");
     let previous = format!("release-{}", Release::Previous.version());
     ensure!(newest.name == previous, "{previous} is missing");
-    if std::env::var_os("UPDATE_EXPECT").is_some() && !recorded(&previous, "tar.gz").exists() {
+    if std::env::var_os("UPDATE_EXPECT").is_some() && !recording_path(&previous, "tar.gz").exists()
+    {
         record::record(&previous).await?;
     }
     for Recording { name, .. } in RECORDED {
-        let size = std::fs::metadata(recorded(name, "tar.gz"));
+        let size = std::fs::metadata(recording_path(name, "tar.gz"));
         let size = size.with_context(|| format!("{name} is missing"))?.len();
         ensure!(size <= BYTES_MAX, "{name} has {size} bytes");
     }
@@ -151,7 +152,7 @@ async fn every_version_that_can_be_opened_is_recorded_and_small() -> Result<()> 
 }
 
 /// Returns the oldest row of each list in a miner's history.
-async fn history_of(node: &NodeProcess) -> Result<Vec<Value>> {
+async fn oldest_history_rows(node: &NodeProcess) -> Result<Vec<Value>> {
     let mut rows = Vec::new();
     for list in ["statement", "rewards", "payouts"] {
         let page = node.api(&format!("/api/v1/miners/{}/{list}", MINERS[1])).await?;
@@ -190,61 +191,61 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_books_of_every_recorded_directory_are_found_and_go_on() -> Result<()> {
+async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
     for recording in RECORDED {
         let Recording { name, contents, .. } = recording;
         let (_directory, _network, node) = extract(name, contents >= Contents::Accounts).await?;
-        let expected = std::fs::read_to_string(recorded(name, "txt"))?;
-        let verified = node.tell(&["ledger", "verify"], &[])?;
+        let expected = std::fs::read_to_string(recording_path(name, "txt"))?;
+        let verified = node.run_cli(&["ledger", "verify"], &[])?;
         ensure!(verified == expected, "{name}: {verified}");
 
         // The chain differs from the recorded one, which does not prevent mining.
         let stratum = serve(&node).await?;
         let totals = node.api("/api/v1/pool").await?["totals"].clone();
-        let is_lived_in =
+        let has_history =
             totals["blocks"].as_u64() > Some(1) && totals["payouts"].as_u64() > Some(0);
-        ensure!(is_lived_in, "{totals}");
-        let history = history_of(&node).await?;
+        ensure!(has_history, "{totals}");
+        let history = oldest_history_rows(&node).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
         miner.submit_fresh(3).await?;
-        miner.read_answers().await?;
-        ensure!(miner.accepted == 3, "{:?}", miner.refused);
+        miner.read_responses().await?;
+        ensure!(miner.accepted == 3, "{:?}", miner.rejected);
         let status = wait_until_settled(&node, contents).await?;
         let finalized = recording.finalized_version;
         ensure!(status["finalized_version"] == finalized, "{status}");
-        let told = node.tell(&["cluster", "finalize"], &[])?;
-        holds(&told, &format!("version {COMMAND_VERSION} is finalized"))?;
-        ensure!(history_of(&node).await? == history, "the history has changed");
+        let output = node.run_cli(&["cluster", "finalize"], &[])?;
+        ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))?;
+        ensure!(oldest_history_rows(&node).await? == history, "the history has changed");
         if contents < Contents::Coins {
-            let archive = node.tell(&["ledger", "archive"], &[])?;
-            holds(&archive, "no history has been archived")?;
+            let archive = node.run_cli(&["ledger", "archive"], &[])?;
+            ensure_contains(&archive, "no history has been archived")?;
         }
-        node.tell(&["ledger", "verify"], &["--full"])?;
+        node.run_cli(&["ledger", "verify"], &["--full"])?;
         ensure!(node.stop().await, "the node ended badly");
-        node.verify_books()?;
+        node.verify_ledger()?;
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn accounts_backup_and_export_of_every_release_with_accounts_are_usable() -> Result<()> {
+async fn recorded_accounts_backups_and_exports_are_usable() -> Result<()> {
     for Recording { name, contents, .. } in RECORDED {
         if contents < Contents::Accounts {
             continue;
         }
         let (directory, _network, node) = extract(name, true).await?;
         let export = directory.path().join(export_name("xelis"));
-        let replayed = tell(&["ledger", "replay", &export.display().to_string()])?;
-        holds(&replayed, "every balance is")?;
-        node.tell(&["backup", "verify"], &[&backup_in(directory.path())?])?;
+        let replayed = run_cli(&["ledger", "replay", &export.display().to_string()])?;
+        ensure_contains(&replayed, "every balance is")?;
+        node.run_cli(&["backup", "verify"], &[&latest_backup(directory.path())?])?;
 
         node.start(&[]).await?;
-        let mut visitor = Visitor::new(node.addresses().context("no API")?.api);
-        visitor.log_in("miner", PASSWORD).await?.expect(201)?;
-        let groups = visitor.get("/groups").await?.expect(200)?;
-        holds(&groups.to_string(), "cellar")?;
-        holds(&node.tell(&["account", "list"], &["--operators"])?, "owner")?;
-        holds(&node.tell(&["pool", "show"], &[])?, "referral_bps = 1000")?;
+        let mut browser = TestBrowser::new(node.addresses().context("no API")?.api);
+        browser.log_in("miner", PASSWORD).await?.expect(201)?;
+        let groups = browser.get("/groups").await?.expect(200)?;
+        ensure_contains(&groups.to_string(), "cellar")?;
+        ensure_contains(&node.run_cli(&["account", "list"], &["--operators"])?, "owner")?;
+        ensure_contains(&node.run_cli(&["pool", "show"], &[])?, "referral_bps = 1000")?;
     }
     Ok(())
 }

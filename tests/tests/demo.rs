@@ -7,9 +7,9 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::{MINERS, executable};
 use raftpool_tests::wait;
 use rustix::process::{Pid, Signal, kill_process};
@@ -23,23 +23,23 @@ const DEADLINE: Duration = Duration::from_secs(180);
 async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Result<()> {
     let root = tempfile::tempdir()?;
     let demo = Demo::start(root.path(), &[], &[])?;
-    demo.line_with("the sample account is ready").await?;
-    demo.line_with("is your code").await?;
+    demo.wait_for_line("the sample account is ready").await?;
+    demo.wait_for_line("is your code").await?;
     for address in MINERS {
-        demo.line_with(address).await?;
+        demo.wait_for_line(address).await?;
     }
     let mut miner = demo.log_in("/account   user").await?;
     check_sample_data(&mut miner).await?;
     check_history(&demo, &mut miner).await?;
-    let email = demo.line_with("New login as demo").await?;
-    holds(&email, "email to demo@example.org")?;
+    let email = demo.wait_for_line("New login as demo").await?;
+    ensure_contains(&email, "email to demo@example.org")?;
     let port = miner.node.port();
-    demo.line_with(&format!("http://localhost:{port}/account/security")).await?;
+    demo.wait_for_line(&format!("http://localhost:{port}/account/security")).await?;
 
     let mut owner = demo.log_in("/panel     user").await?;
     let killed = get(&mut miner, "/api/v1/pool").await?["node"]["id"].to_string();
     let directory = demo.directory.display().to_string();
-    tell(&["demo", "kill", &killed, "--directory", &directory])?;
+    run_cli(&["demo", "kill", &killed, "--directory", &directory])?;
     wait::until("a response from another node", DEADLINE, || async {
         let pool = get(&mut miner.clone(), "/api/v1/pool").await?;
         let serving = pool["node"]["id"].to_string();
@@ -51,24 +51,23 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
     demo.stop().await?;
 
     let demo = Demo::start(root.path(), &[], &[])?;
-    demo.line_with("are sample data").await?;
+    demo.wait_for_line("are sample data").await?;
     let mut miner = demo.log_in("/account   user").await?;
     check_sample_data(&mut miner).await?;
     demo.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_sample_data_the_pool_is_new_and_the_visitor_has_the_whole_rate_limit() -> Result<()>
-{
+async fn no_sample_data_gives_an_empty_pool_and_an_unused_rate_limit() -> Result<()> {
     let root = tempfile::tempdir()?;
     // Bursts of ten, refilled far more slowly than the screen polls.
     let limit = [("RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX", "20")];
     let demo = Demo::start(root.path(), &["--no-sample-data"], &limit)?;
-    demo.line_with("XEL paid").await?;
+    demo.wait_for_line("XEL paid").await?;
     let site = demo.address_in("site     http").await?;
     let http = reqwest::Client::builder().no_proxy().build()?;
     let response = http.get(format!("http://{site}/api/v1/pool")).send().await?;
-    holds(response.headers()["ratelimit"].to_str()?, "r=9;")?;
+    ensure_contains(response.headers()["ratelimit"].to_str()?, "r=9;")?;
     let pool: Value = response.json().await?;
     assert_eq!(pool["price"], Value::Null);
     assert_eq!(pool["accounts"]["deposits_atomic"], "0");
@@ -79,18 +78,18 @@ async fn without_sample_data_the_pool_is_new_and_the_visitor_has_the_whole_rate_
 
 /// Checks that the sample history is labelled and consistent, and that the running pool continues
 /// it.
-async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
-    demo.line_with("are sample data").await?;
-    let branding = get(visitor, "/api/v1/branding").await?;
-    holds(&branding["announcement"].to_string(), "sample data")?;
-    let pool = get(visitor, "/api/v1/pool").await?;
+async fn check_history(demo: &Demo, browser: &mut TestBrowser) -> Result<()> {
+    demo.wait_for_line("are sample data").await?;
+    let branding = get(browser, "/api/v1/branding").await?;
+    ensure_contains(&branding["announcement"].to_string(), "sample data")?;
+    let pool = get(browser, "/api/v1/pool").await?;
     assert_eq!(pool["price"]["currency"], "USD");
     assert_eq!(pool["active"], json!({"miners": 5, "workers": 11}));
-    let series = get(visitor, "/api/v1/pool/series?step=hour").await?;
+    let series = get(browser, "/api/v1/pool/series?step=hour").await?;
     let hours = series["items"].as_array().context("no hours")?;
     assert!(hours.len() >= 7 * 24, "the week has gaps: {series}");
     let now_ms = pool["node"]["now_ms"].as_u64().context("no time")?;
-    let alice = get(visitor, &format!("/api/v1/miners/{}", MINERS[0])).await?;
+    let alice = get(browser, &format!("/api/v1/miners/{}", MINERS[0])).await?;
     assert_eq!(alice["workers"]["count"], 5);
     assert_eq!(alice["workers"]["offline"], 1);
 
@@ -99,18 +98,18 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
     let config = config.display().to_string();
     wait::until("a payout by the running pool", DEADLINE, || async {
         demo.produce_blocks(5).await?;
-        let payouts = get(&mut visitor.clone(), "/api/v1/payouts?limit=1").await?;
+        let payouts = get(&mut browser.clone(), "/api/v1/payouts?limit=1").await?;
         let payout = &payouts["items"][0];
         let is_new = payout["reserved_at_ms"].as_u64() > Some(now_ms - 3_600_000);
         ensure!(is_new && payout["status"] == "confirmed", "{payout}");
-        let later = get(&mut visitor.clone(), "/api/v1/pool").await?;
+        let later = get(&mut browser.clone(), "/api/v1/pool").await?;
         let settled = later["totals"]["blocks_settled"].as_u64();
         ensure!(settled >= pool["totals"]["blocks"].as_u64(), "{later}");
         Ok(Some(()))
     })
     .await?;
     wait::until("a pool without findings", DEADLINE, || async {
-        let status = tell(&["cluster", "status", &config, "--output=json"])?;
+        let status = run_cli(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_str(&status)?;
         let mut findings = status["findings"].as_array().context("no list")?.iter();
         // The demo has no backups, which is only an informational finding.
@@ -118,13 +117,13 @@ async fn check_history(demo: &Demo, visitor: &mut Visitor) -> Result<()> {
         Ok(Some(()))
     })
     .await?;
-    holds(&tell(&["ledger", "verify", &config])?, "every invariant holds")
+    ensure_contains(&run_cli(&["ledger", "verify", &config])?, "every invariant holds")
 }
 
-async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
+async fn check_sample_data(miner: &mut TestBrowser) -> Result<()> {
     let account = miner.get("").await?.expect(200)?;
     for address in MINERS {
-        holds(&account["addresses"].to_string(), address)?;
+        ensure_contains(&account["addresses"].to_string(), address)?;
     }
     let groups = miner.get("/groups").await?.expect(200)?;
     let groups = groups["items"].as_array().context("no groups")?;
@@ -142,11 +141,11 @@ async fn check_sample_data(miner: &mut Visitor) -> Result<()> {
     Ok(())
 }
 
-async fn get(visitor: &mut Visitor, path: &str) -> Result<Value> {
-    visitor.ask("GET", path, Value::Null).await?.expect(200)
+async fn get(browser: &mut TestBrowser, path: &str) -> Result<Value> {
+    browser.request("GET", path, Value::Null).await?.expect(200)
 }
 
-fn word_after<'a>(line: &'a str, label: &str) -> Result<&'a str> {
+fn value_after<'a>(line: &'a str, label: &str) -> Result<&'a str> {
     let (_, rest) = line.split_once(label).context("incomplete line")?;
     Ok(rest.split(['/', ',']).next().unwrap_or(rest))
 }
@@ -182,7 +181,7 @@ impl Demo {
     }
 
     /// Waits until the demo has printed a whole line that contains `text`.
-    async fn line_with(&self, text: &str) -> Result<String> {
+    async fn wait_for_line(&self, text: &str) -> Result<String> {
         wait::until(text, DEADLINE, || async {
             let printed = std::fs::read_to_string(&self.output)?;
             let mut lines = printed.split_inclusive('\n');
@@ -195,7 +194,7 @@ impl Demo {
 
     /// Returns the socket address of the URL in the line that contains `text`.
     async fn address_in(&self, text: &str) -> Result<SocketAddr> {
-        let port = word_after(&self.line_with(text).await?, "http://localhost:")?.parse()?;
+        let port = value_after(&self.wait_for_line(text).await?, "http://localhost:")?.parse()?;
         Ok(SocketAddr::from(([127, 0, 0, 1], port)))
     }
 
@@ -210,12 +209,12 @@ impl Demo {
     }
 
     /// Logs in with the URL, username and password of the line that contains `text`.
-    async fn log_in(&self, text: &str) -> Result<Visitor> {
-        let line = self.line_with(text).await?;
-        let (name, password) = (word_after(&line, "user ")?, word_after(&line, "password ")?);
-        let mut visitor = Visitor::new(self.address_in(text).await?);
-        visitor.log_in(name, password).await?.expect(201)?;
-        Ok(visitor)
+    async fn log_in(&self, text: &str) -> Result<TestBrowser> {
+        let line = self.wait_for_line(text).await?;
+        let (name, password) = (value_after(&line, "user ")?, value_after(&line, "password ")?);
+        let mut browser = TestBrowser::new(self.address_in(text).await?);
+        browser.log_in(name, password).await?.expect(201)?;
+        Ok(browser)
     }
 
     /// Sends SIGINT, as Ctrl-C would, and expects a clean exit.

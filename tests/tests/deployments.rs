@@ -11,7 +11,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::story::atomic;
+use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 

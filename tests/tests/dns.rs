@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use hickory_proto::op::{Message, ResponseCode};
 use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::names::{ask, question, texts};
+use raftpool_tests::dns_client::{encode_query, query, texts};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::wait;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -32,20 +32,20 @@ fn server(pool: &ClusterPool, node: u64) -> Result<SocketAddr> {
     addresses.and_then(|known| known.dns).context("no name server")
 }
 
-async fn ask_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Result<Message> {
+async fn query_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Result<Message> {
     let mut stream = TcpStream::connect(server).await?;
-    let question = question(name, kind)?;
-    stream.write_u16(u16::try_from(question.len())?).await?;
-    stream.write_all(&question).await?;
-    let mut answer = vec![0; stream.read_u16().await?.into()];
-    stream.read_exact(&mut answer).await?;
-    Ok(Message::from_vec(&answer)?)
+    let query = encode_query(name, kind)?;
+    stream.write_u16(u16::try_from(query.len())?).await?;
+    stream.write_all(&query).await?;
+    let mut response = vec![0; stream.read_u16().await?.into()];
+    stream.read_exact(&mut response).await?;
+    Ok(Message::from_vec(&response)?)
 }
 
 /// Queries over TCP until a response lists all three nodes. A stalled node is briefly omitted.
 async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
     wait::until("the name points to all nodes", DEADLINE, || async {
-        let response = ask_over_tcp(server, "pool.example.", kind).await?;
+        let response = query_over_tcp(server, "pool.example.", kind).await?;
         Ok((texts(&response).len() == ALL.len()).then_some(response))
     })
     .await
@@ -55,9 +55,9 @@ async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
 /// time, and returns the truncated responses.
 async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
     let socket = UdpSocket::bind("127.0.0.1:0").await?;
-    let question = question("pool.example.", RecordType::A)?;
+    let query = encode_query("pool.example.", RecordType::A)?;
     for _ in 0..200 {
-        socket.send_to(&question, server).await?;
+        socket.send_to(&query, server).await?;
     }
     let (mut truncated, mut buffer) = (Vec::new(), [0; 2_048]);
     loop {
@@ -72,64 +72,64 @@ async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
     }
 }
 
-async fn points_to(server: SocketAddr, wanted: &[&str]) -> Result<()> {
+async fn wait_for_addresses(server: SocketAddr, expected: &[&str]) -> Result<()> {
     wait::until("the name points to the right nodes", DEADLINE, || async {
-        let answer = ask(server, "pool.example.", RecordType::A).await?;
-        let seen = texts(&answer.context("no answer")?);
-        Ok(seen.iter().eq(wanted).then_some(()))
+        let response = query(server, "pool.example.", RecordType::A).await?;
+        let seen = texts(&response.context("no answer")?);
+        Ok(seen.iter().eq(expected).then_some(()))
     })
     .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_name_points_to_nodes_that_are_alive_and_not_drained() -> Result<()> {
+async fn name_resolves_to_live_undrained_nodes() -> Result<()> {
     let pool = three_nodes().await?;
     let (first, second) = (server(&pool, 1)?, server(&pool, 2)?);
     for server in [first, second] {
-        points_to(server, &ALL).await?;
+        wait_for_addresses(server, &ALL).await?;
     }
-    pool.member(2)?.process.tell(&["node", "drain"], &["--over", "0s"])?;
+    pool.member(2)?.process.run_cli(&["node", "drain"], &["--over", "0s"])?;
     let started = Instant::now();
-    points_to(first, &["192.0.2.1", "192.0.2.3"]).await?;
-    points_to(second, &["192.0.2.1", "192.0.2.3"]).await?;
+    wait_for_addresses(first, &["192.0.2.1", "192.0.2.3"]).await?;
+    wait_for_addresses(second, &["192.0.2.1", "192.0.2.3"]).await?;
     println!("a drained node left the name by {:?}", started.elapsed());
-    let own = ask(first, "node-2.pool.example.", RecordType::A).await?;
+    let own = query(first, "node-2.pool.example.", RecordType::A).await?;
     ensure!(texts(&own.context("no answer")?) == BTreeSet::from(["192.0.2.2".to_owned()]));
-    pool.member(2)?.process.tell(&["node", "undrain"], &[])?;
-    points_to(first, &ALL).await?;
+    pool.member(2)?.process.run_cli(&["node", "undrain"], &[])?;
+    wait_for_addresses(first, &ALL).await?;
 
     let killed = Instant::now();
     pool.member(3)?.process.kill().await;
-    points_to(first, &ALL[..2]).await?;
+    wait_for_addresses(first, &ALL[..2]).await?;
     println!("a killed node left the name after {:?}", killed.elapsed());
-    points_to(second, &ALL[..2]).await?;
+    wait_for_addresses(second, &ALL[..2]).await?;
     println!("and at the other node after {:?}", killed.elapsed());
 
     // No node can serve without a quorum, so all of them are returned.
     pool.member(2)?.process.kill().await;
-    points_to(first, &ALL).await
+    wait_for_addresses(first, &ALL).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn questions_are_answered_by_the_book_and_not_without_bounds() -> Result<()> {
+async fn responses_conform_to_dns_and_are_rate_limited() -> Result<()> {
     let pool = three_nodes().await?;
     let server = server(&pool, 1)?;
-    points_to(server, &ALL).await?;
-    let answer = all_over_tcp(server, RecordType::AAAA).await?;
-    ensure!(answer.answers.len() == 3, "{answer}");
-    ensure!(answer.metadata.authoritative && !answer.metadata.recursion_available);
-    ensure!(answer.answers.iter().all(|record| record.ttl == 20));
+    wait_for_addresses(server, &ALL).await?;
+    let response = all_over_tcp(server, RecordType::AAAA).await?;
+    ensure!(response.answers.len() == 3, "{response}");
+    ensure!(response.metadata.authoritative && !response.metadata.recursion_available);
+    ensure!(response.answers.iter().all(|record| record.ttl == 20));
     let codes =
         [("nobody.pool.example.", ResponseCode::NXDomain), ("example.com.", ResponseCode::Refused)];
     for (name, code) in codes {
-        let answer = ask(server, name, RecordType::A).await?;
-        let answer = answer.context("no answer")?;
-        ensure!(answer.metadata.response_code == code, "{name}: {answer}");
+        let response = query(server, name, RecordType::A).await?;
+        let response = response.context("no answer")?;
+        ensure!(response.metadata.response_code == code, "{name}: {response}");
     }
-    let everything = ask(server, "pool.example.", RecordType::ANY).await?;
+    let everything = query(server, "pool.example.", RecordType::ANY).await?;
     let everything = texts(&everything.context("no answer")?);
     ensure!(everything == BTreeSet::from(["RFC8482 ".to_owned()]));
-    let authority = ask(server, "pool.example.", RecordType::NS).await?;
+    let authority = query(server, "pool.example.", RecordType::NS).await?;
     let authority = authority.context("no answer")?;
     ensure!(authority.answers.len() == 2 && authority.additionals.len() == 4);
 

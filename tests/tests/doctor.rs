@@ -6,21 +6,21 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool, executable};
-use raftpool_tests::story::hashing_options;
+use raftpool_tests::scenario::hashing_options;
 use raftpool_tests::wait;
 use serde_json::Value;
 
 /// Runs `doctor` and returns its findings and exit code.
-fn examine(pool: &Pool, environment: &[(&str, &str)]) -> Result<(Vec<Value>, Option<i32>)> {
+fn run_doctor(pool: &Pool, environment: &[(&str, &str)]) -> Result<(Vec<Value>, Option<i32>)> {
     let output = Command::new(executable()?)
         .args(["doctor", "--output", "json"])
         .arg(pool.config_file())
         .envs(environment.iter().copied())
         .output()?;
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    let findings = serde_json::from_slice(&output.stdout).context(said)?;
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    let findings = serde_json::from_slice(&output.stdout).context(stderr)?;
     Ok((findings, output.status.code()))
 }
 
@@ -31,66 +31,66 @@ fn severity(findings: &[Value], subject: &str) -> Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_host_is_examined_before_the_node_starts_and_the_node_while_it_runs() -> Result<()> {
+async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", serde_json::json!({"count": 2})).await?;
-    let well = wait::until("the doctor finds all well", DEADLINE, || async {
-        let (findings, _) = examine(&pool, &[])?;
+    let healthy = wait::until("the doctor finds all well", DEADLINE, || async {
+        let (findings, _) = run_doctor(&pool, &[])?;
         let parts = ["cluster", "daemon", "clock", "wallet"].map(|part| severity(&findings, part));
-        let is_well = parts.into_iter().all(|found| found.is_ok_and(|word| word == "fine"));
-        Ok(is_well.then_some(findings))
+        let is_healthy = parts.into_iter().all(|found| found.is_ok_and(|level| level == "fine"));
+        Ok(is_healthy.then_some(findings))
     });
-    let findings = well.await?;
+    let findings = healthy.await?;
     ensure!(severity(&findings, "api.listen").is_err(), "its own port is not taken by others");
-    pool.node.tell(&["payout", "pause"], &["--reason", "a look at the books"])?;
-    let (findings, code) = examine(&pool, &[])?;
+    pool.node.run_cli(&["payout", "pause"], &["--reason", "a look at the books"])?;
+    let (findings, code) = run_doctor(&pool, &[])?;
     ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    let (findings, _) = examine(&pool, &[])?;
+    let (findings, _) = run_doctor(&pool, &[])?;
     for subject in ["stratum.listen", "api.listen", "disk speed", "daemon", "wallet"] {
         ensure!(severity(&findings, subject)? != "problem", "{subject}: {findings:?}");
     }
     let config = pool.config_file();
     let output = run(&["doctor".as_ref(), config.as_os_str()])?;
-    holds(&String::from_utf8(output.stdout)?, "fine     daemon: ")
+    ensure_contains(&String::from_utf8(output.stdout)?, "fine     daemon: ")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_asks_a_node_needs_not_the_wallets_password() -> Result<()> {
+async fn status_commands_do_not_need_the_wallet_password() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     // Under systemd, only the node can read the password file.
-    let nowhere = ("RAFTPOOL__WALLET__PASSWORD_FILE", "\"/nowhere/secret\"");
-    let ask = |words: &[&str]| {
+    let missing_password = ("RAFTPOOL__WALLET__PASSWORD_FILE", "\"/nowhere/secret\"");
+    let run_command = |args: &[&str]| {
         let mut command = Command::new(executable()?);
-        let command = command.args(words).arg(pool.config_file());
-        anyhow::Ok(command.envs([nowhere]).output()?)
+        let command = command.args(args).arg(pool.config_file());
+        anyhow::Ok(command.envs([missing_password]).output()?)
     };
-    for words in [["payout", "status"], ["node", "status"], ["ledger", "verify"]] {
-        let output = ask(&words)?;
-        ensure!(output.status.success(), "{words:?}: {output:?}");
+    for args in [["payout", "status"], ["node", "status"], ["ledger", "verify"]] {
+        let output = run_command(&args)?;
+        ensure!(output.status.success(), "{args:?}: {output:?}");
     }
-    let (findings, code) = examine(&pool, &[nowhere])?;
+    let (findings, code) = run_doctor(&pool, &[missing_password])?;
     ensure!(code == Some(2) && severity(&findings, "wallet")? == "problem");
-    let checked = ask(&["config", "check"])?;
+    let checked = run_command(&["config", "check"])?;
     ensure!(checked.status.code() == Some(64), "{checked:?}");
-    holds(&String::from_utf8(checked.stderr)?, "/nowhere/secret")
+    ensure_contains(&String::from_utf8(checked.stderr)?, "/nowhere/secret")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_keeps_a_node_from_working_comes_first_with_what_to_do() -> Result<()> {
+async fn fatal_problems_are_listed_first_with_advice() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.stop_node().await;
     let taken = TcpListener::bind("127.0.0.1:0")?;
     let taken = format!("\"{}\"", taken.local_addr()?);
-    let nobody = format!("[\"http://{}\"]", free_address()?);
+    let unreachable = format!("[\"http://{}\"]", free_address()?);
     let cases = [
         ("RAFTPOOL__API__LISTEN", taken.as_str(), "api.listen"),
-        ("RAFTPOOL__DAEMON__URLS", nobody.as_str(), "daemon"),
+        ("RAFTPOOL__DAEMON__URLS", unreachable.as_str(), "daemon"),
         ("RAFTPOOL__POOL__NETWORK", "\"testnet\"", "daemon"),
     ];
     for (variable, value, subject) in cases {
-        let (findings, code) = examine(&pool, &[(variable, value)])?;
+        let (findings, code) = run_doctor(&pool, &[(variable, value)])?;
         ensure!(code == Some(2), "{variable}: {findings:?}");
         let first = &findings[0];
         ensure!(first["severity"] == "problem" && first["subject"] == subject, "{first}");
@@ -100,7 +100,7 @@ async fn what_keeps_a_node_from_working_comes_first_with_what_to_do() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_supervisor_hears_that_the_node_is_ready_lives_and_stops() -> Result<()> {
+async fn supervisor_receives_ready_watchdog_and_stopping() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.stop_node().await;
     let path = pool.directory().join("notify");
@@ -116,64 +116,65 @@ async fn a_supervisor_hears_that_the_node_is_ready_lives_and_stops() -> Result<(
     let path = path.to_str().context("a path in UTF-8")?;
     let environment = [("NOTIFY_SOCKET", path), ("WATCHDOG_USEC", "200000")];
     pool.start_node(&environment).await?;
-    let mut heard = String::new();
-    let mut hear_until = |wanted: &str| -> Result<()> {
-        while !heard.contains(wanted) {
-            let message: String =
-                messages.recv_timeout(DEADLINE).with_context(|| format!("no {wanted}: {heard}"))?;
-            heard += &message;
+    let mut received = String::new();
+    let mut wait_for = |expected: &str| -> Result<()> {
+        while !received.contains(expected) {
+            let message: String = messages
+                .recv_timeout(DEADLINE)
+                .with_context(|| format!("no {expected}: {received}"))?;
+            received += &message;
         }
-        heard.clear();
+        received.clear();
         Ok(())
     };
-    hear_until("READY=1")?;
+    wait_for("READY=1")?;
     for _ in 0..3 {
-        hear_until("WATCHDOG=1")?;
+        wait_for("WATCHDOG=1")?;
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    hear_until("STOPPING=1")
+    wait_for("STOPPING=1")
 }
 
 #[test]
-fn a_new_configuration_is_valid_and_never_replaces_one() -> Result<()> {
+fn config_init_writes_a_valid_file_and_never_overwrites() -> Result<()> {
     const ADDRESS: &str = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml");
     let file = file.to_str().context("a path in UTF-8")?;
-    let place =
+    let cluster_args =
         ["--cluster-address", "node-2.pool.example:5078", "--peer", "node-1.pool.example:5078"];
-    let words =
+    let args =
         ["config", "init", "member", "--id", "2", "--pool-address", ADDRESS, "--output", file];
-    let words: Vec<_> = words.iter().chain(&place).copied().collect();
-    let written = run(&words)?;
+    let args: Vec<_> = args.iter().chain(&cluster_args).copied().collect();
+    let written = run(&args)?;
     ensure!(written.status.success(), "{written:?}");
-    holds(&String::from_utf8(written.stdout)?, "raftpool cluster issue 2")?;
+    ensure_contains(&String::from_utf8(written.stdout)?, "raftpool cluster issue 2")?;
     let before = std::fs::read(file)?;
-    let again = run(&words)?;
+    let again = run(&args)?;
     ensure!(!again.status.success() && std::fs::read(file)? == before, "{again:?}");
-    holds(&String::from_utf8(again.stderr)?, "never overwritten")?;
+    ensure_contains(&String::from_utf8(again.stderr)?, "never overwritten")?;
     let checked = run(&["config", "check", file])?;
-    holds(&String::from_utf8(checked.stdout)?, "is valid: node 2 of a mainnet pool")?;
+    ensure_contains(&String::from_utf8(checked.stdout)?, "is valid: node 2 of a mainnet pool")?;
 
     let edge = ["config", "init", "edge", "--pool-address", ADDRESS];
     let incomplete = run(&edge)?;
-    holds(&String::from_utf8(incomplete.stderr)?, "--cluster-address")?;
-    let wallet = [&edge[..], &place, &["--wallet", "http://127.0.0.1:8081"]].concat();
-    holds(&String::from_utf8(run(&wallet)?.stderr)?, "an edge node sends no payouts")
+    ensure_contains(&String::from_utf8(incomplete.stderr)?, "--cluster-address")?;
+    let wallet = [&edge[..], &cluster_args, &["--wallet", "http://127.0.0.1:8081"]].concat();
+    ensure_contains(&String::from_utf8(run(&wallet)?.stderr)?, "an edge node sends no payouts")
 }
 
 #[test]
-fn manual_pages_and_completions_are_those_of_every_command() -> Result<()> {
+fn man_pages_and_completions_cover_subcommands() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let target = directory.path().to_str().context("a path in UTF-8")?;
     ensure!(run(&["man", target])?.status.success());
     for page in ["raftpool.1", "raftpool-cluster-add.1", "raftpool-doctor.1"] {
         let text = std::fs::read_to_string(directory.path().join(page))?;
-        holds(&text, ".TH raftpool")?;
+        ensure_contains(&text, ".TH raftpool")?;
     }
     for shell in ["bash", "zsh", "fish"] {
         let output = run(&["completions", shell])?;
-        holds(&String::from_utf8(output.stdout)?, "doctor")?;
+        ensure_contains(&String::from_utf8(output.stdout)?, "doctor")?;
     }
     Ok(())
 }

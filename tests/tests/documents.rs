@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::{PASSWORD, Visitor};
+use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::tell;
+use raftpool_tests::command::run_cli;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
@@ -59,8 +59,8 @@ fn anchors(text: &str) -> BTreeSet<String> {
     let prose = prose(text);
     let headings = prose.lines().filter(|line| line.starts_with('#'));
     let anchor = |heading: &str| {
-        let words = heading.trim_start_matches('#').trim().to_lowercase();
-        let kept = words.chars().filter(|c| c.is_alphanumeric() || [' ', '-', '_'].contains(c));
+        let title = heading.trim_start_matches('#').trim().to_lowercase();
+        let kept = title.chars().filter(|c| c.is_alphanumeric() || [' ', '-', '_'].contains(c));
         kept.collect::<String>().replace(' ', "-")
     };
     headings.map(anchor).collect()
@@ -74,7 +74,7 @@ fn links(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_link_leads_to_a_page_and_a_heading_that_exist() -> Result<()> {
+fn every_link_target_and_anchor_exists() -> Result<()> {
     let mut followed = 0;
     for page in pages()? {
         let text = std::fs::read_to_string(&page)?;
@@ -104,14 +104,14 @@ fn every_link_leads_to_a_page_and_a_heading_that_exist() -> Result<()> {
 }
 
 #[test]
-fn every_file_that_a_page_names_is_there() -> Result<()> {
+fn every_path_mentioned_in_a_page_exists() -> Result<()> {
     let mut named = 0;
     for page in pages()? {
         let text = prose(&std::fs::read_to_string(&page)?);
         let quoted = text.split('`').skip(1).step_by(2);
-        let is_path = |word: &&str| {
-            FOLDERS.iter().any(|folder| word.starts_with(folder))
-                && word.chars().all(|c| c.is_ascii_alphanumeric() || "_./-".contains(c))
+        let is_path = |span: &&str| {
+            FOLDERS.iter().any(|folder| span.starts_with(folder))
+                && span.chars().all(|c| c.is_ascii_alphanumeric() || "_./-".contains(c))
         };
         for path in quoted.filter(is_path) {
             ensure!(root().join(path).exists(), "{}: there is no {path}", page.display());
@@ -126,9 +126,9 @@ fn every_file_that_a_page_names_is_there() -> Result<()> {
 type Metrics = BTreeMap<String, (String, String)>;
 
 /// Parses a `/metrics` response.
-fn exported(answer: &str) -> Metrics {
+fn parse_exported(response: &str) -> Metrics {
     let mut metrics = Metrics::new();
-    for line in answer.lines() {
+    for line in response.lines() {
         if let Some((name, help)) = line.strip_prefix("# HELP ").and_then(|l| l.split_once(' ')) {
             metrics.entry(name.to_owned()).or_default().1 = help.replace('|', "\\|");
         }
@@ -141,7 +141,7 @@ fn exported(answer: &str) -> Metrics {
 }
 
 /// Parses the table in the metrics reference.
-fn documented(page: &str) -> Metrics {
+fn parse_documented(page: &str) -> Metrics {
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
     let cells = rows.map(|row| row.trim_end_matches(" |").splitn(3, " | "));
     cells
@@ -152,7 +152,7 @@ fn documented(page: &str) -> Metrics {
         .collect()
 }
 
-fn written(metrics: &Metrics) -> String {
+fn render_page(metrics: &Metrics) -> String {
     let rows =
         metrics.iter().map(|(name, (kind, help))| format!("| `{name}` | {kind} | {help} |\n"));
     format!(
@@ -167,7 +167,7 @@ fn written(metrics: &Metrics) -> String {
 /// Labelled counters appear only after their first event, so a node exports a subset of the
 /// metrics. That subset must be documented. `UPDATE_EXPECT=1` adds new metrics to the page.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Result<()> {
+async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
     let options = ClusterOptions {
         nodes: 1,
         pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
@@ -180,43 +180,43 @@ async fn the_committed_reference_has_every_metric_that_a_node_exports() -> Resul
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await?;
     for nonce in 1..=6 {
         miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
     }
     process.api("/api/v1/pool").await?;
     let api = process.addresses().context("no API")?.api;
-    Visitor::new(api).log_in("nobody", PASSWORD).await?;
+    TestBrowser::new(api).log_in("nobody", PASSWORD).await?;
     let seen = wait::until("shares are counted", DEADLINE, || async {
-        let seen = exported(&process.metrics().await?);
+        let seen = parse_exported(&process.metrics().await?);
         Ok(seen.contains_key("raftpool_shares_accepted_total").then_some(seen))
     })
     .await?;
     let file = root().join("docs/reference/metrics.md");
-    let mut page = documented(&std::fs::read_to_string(&file).unwrap_or_default());
+    let mut page = parse_documented(&std::fs::read_to_string(&file).unwrap_or_default());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         page.extend(seen.clone());
-        std::fs::write(&file, written(&page))?;
+        std::fs::write(&file, render_page(&page))?;
     }
     ensure!(seen.len() > 60, "only {} metrics", seen.len());
-    for (name, about) in &seen {
+    for (name, description) in &seen {
         ensure!(
-            page.get(name) == Some(about),
-            "{name} ({about:?}) is missing or differs: run `make generated`"
+            page.get(name) == Some(description),
+            "{name} ({description:?}) is missing or differs: run `make generated`"
         );
     }
     Ok(())
 }
 
 #[test]
-fn help_lists_every_embedded_page_and_no_command_hides_one() -> Result<()> {
-    let index = tell(&["help"])?;
+fn help_lists_every_topic_and_no_command_shadows_one() -> Result<()> {
+    let index = run_cli(&["help"])?;
     for page in raftpool_embedded::embedded().manual {
         let topic = page.topic;
         ensure!(index.contains(&format!("\n  {topic} ")), "{topic}: {index}");
-        let shown = tell(&["help", topic])?;
+        let shown = run_cli(&["help", topic])?;
         ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
     }
     let source = read("docs/mining/connect.md")?;
-    ensure!(tell(&["help", "mining"])? == source);
-    ensure!(tell(&["help", "groups"])? == tell(&["help", "miner-account"])?);
+    ensure!(run_cli(&["help", "mining"])? == source);
+    ensure!(run_cli(&["help", "groups"])? == run_cli(&["help", "miner-account"])?);
     Ok(())
 }

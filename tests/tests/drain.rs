@@ -5,9 +5,9 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::chaos::{Habit, Load, LoadOptions};
+use raftpool_tests::chaos::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::upgrade::{run_script, script, write_program};
@@ -19,12 +19,12 @@ use tokio::time::error::Elapsed;
 const READY: &str = "/readyz?for=stratum";
 
 /// Three nodes, each with miners that reconnect to any node after a disconnect.
-struct Scene {
+struct DrainFixture {
     pool: Arc<ClusterPool>,
     load: Load,
 }
 
-impl Scene {
+impl DrainFixture {
     async fn start() -> Result<Self> {
         Self::start_with(PoolOptions::default()).await
     }
@@ -41,14 +41,14 @@ impl Scene {
             depth: 4,
             shares_per_second: 5,
             password: "d=1",
-            habit: Habit::Wandering,
+            selection: NodeSelection::Roaming,
         };
         let load = Load::start(&pool, &options, 7);
-        let scene = Self { pool, load };
+        let fixture = Self { pool, load };
         for id in 1..=3 {
-            scene.is_mined_at(id).await?;
+            fixture.wait_for_miners(id).await?;
         }
-        Ok(scene)
+        Ok(fixture)
     }
 
     fn member(&self, id: u64) -> Result<Arc<Member>> {
@@ -56,11 +56,11 @@ impl Scene {
     }
 
     async fn connections(&self, id: u64) -> Result<u64> {
-        let status = self.member(id)?.process.tell_json(&["node", "status"], &[])?;
+        let status = self.member(id)?.process.run_cli_json(&["node", "status"], &[])?;
         Ok(status["connections"].as_u64().unwrap_or(0))
     }
 
-    async fn is_mined_at(&self, id: u64) -> Result<()> {
+    async fn wait_for_miners(&self, id: u64) -> Result<()> {
         wait::until("miners come to the node", DEADLINE, || async {
             Ok((self.connections(id).await? > 0).then_some(()))
         })
@@ -79,20 +79,20 @@ impl Scene {
         Ok(())
     }
 
-    async fn is_ready(&self, id: u64, wanted: u16) -> Result<()> {
-        self.responds(id, READY, wanted).await
+    async fn wait_for_readiness(&self, id: u64, expected: u16) -> Result<()> {
+        self.wait_for_status(id, READY, expected).await
     }
 
-    async fn responds(&self, id: u64, path: &str, wanted: u16) -> Result<()> {
+    async fn wait_for_status(&self, id: u64, path: &str, expected: u16) -> Result<()> {
         let process = &self.member(id)?.process;
         wait::until("readiness follows", DEADLINE, || async {
-            Ok((process.probe(path).await? == wanted).then_some(()))
+            Ok((process.probe(path).await? == expected).then_some(()))
         })
         .await
     }
 
     /// Readiness alone is no evidence of a drain: it also fails while a quorum responds slowly.
-    async fn is_draining(&self, id: u64) -> Result<()> {
+    async fn wait_until_draining(&self, id: u64) -> Result<()> {
         let process = &self.member(id)?.process;
         wait::until("the node drains", DEADLINE, || async {
             Ok((process.metric("raftpool_node_draining").await? == 1.0).then_some(()))
@@ -121,7 +121,7 @@ impl Scene {
         Ok(output)
     }
 
-    async fn has_handed_over(&self, id: u64) -> Result<()> {
+    async fn wait_for_handover(&self, id: u64) -> Result<()> {
         wait::until("another node leads", DEADLINE, || async {
             let leader = self.pool.leader_now().await;
             Ok(leader.filter(|leader| *leader != id).map(drop))
@@ -130,79 +130,78 @@ impl Scene {
     }
 
     /// Returns the drain phase of node `id`, as reported by the public API of node `via`.
-    async fn phase_of(&self, id: u64, asked: u64) -> Result<Value> {
-        let nodes = self.member(asked)?.process.api("/api/v1/nodes").await?;
+    async fn drain_phase(&self, id: u64, via: u64) -> Result<Value> {
+        let nodes = self.member(via)?.process.api("/api/v1/nodes").await?;
         let items = nodes["items"].as_array().into_iter().flatten();
         let mut found = items.filter(|node| node["id"] == id);
         Ok(found.next().map_or(Value::Null, |node| node["drain_phase"].clone()))
     }
 
     /// Stops the load and compares the miners' responses with the ledger of node `via`.
-    async fn nothing_is_lost(self, asked: u64) -> Result<()> {
+    async fn assert_no_share_lost(self, via: u64) -> Result<()> {
         let Self { pool, load } = self;
-        ensure!(load.progresses(50, HEALING_DEADLINE).await, "no share is accepted any more");
-        load.stop_and_compare(&[pool.member(asked)?]).await?;
+        ensure!(load.wait_for_shares(50, HEALING_DEADLINE).await, "no share is accepted any more");
+        load.stop_and_compare(&[pool.member(via)?]).await?;
         Ok(())
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_drained_leader_loses_readiness_lead_and_miners_and_no_share_and_comes_back() -> Result<()>
-{
-    let scene = Scene::start().await?;
-    let drained = scene.pool.leader().await?;
+async fn drained_leader_hands_over_and_returns_without_losing_shares() -> Result<()> {
+    let fixture = DrainFixture::start().await?;
+    let drained = fixture.pool.leader().await?;
     let other = drained % 3 + 1;
-    let process = &scene.member(drained)?.process;
+    let process = &fixture.member(drained)?.process;
     let address = process.stratum();
-    scene.is_ready(drained, 200).await?;
-    scene.responds(drained, "/readyz?for=leader", 200).await?;
+    fixture.wait_for_readiness(drained, 200).await?;
+    fixture.wait_for_status(drained, "/readyz?for=leader", 200).await?;
 
-    holds(&scene.start_long_drain(drained).await?, "reports not ready")?;
-    scene.is_draining(drained).await?;
-    let refusal = scene.member(other)?;
-    let refusal = refusal.process.refusal(&["node", "drain"], &[])?;
-    holds(&refusal, &format!("node {drained} is being drained"))?;
-    scene.has_handed_over(drained).await?;
-    ensure!(scene.connections(drained).await? > 0, "all left at once");
+    ensure_contains(&fixture.start_long_drain(drained).await?, "reports not ready")?;
+    fixture.wait_until_draining(drained).await?;
+    let rejection = fixture.member(other)?;
+    let rejection = rejection.process.cli_error(&["node", "drain"], &[])?;
+    ensure_contains(&rejection, &format!("node {drained} is being drained"))?;
+    fixture.wait_for_handover(drained).await?;
+    ensure!(fixture.connections(drained).await? > 0, "all left at once");
 
     // The period of a running drain cannot be shortened.
-    process.tell(&["node", "undrain"], &[])?;
-    let output = process.tell(&["node", "drain"], &["--over", "1s"])?;
-    holds(&output, "is drained")?;
-    ensure!(scene.connections(drained).await? == 0);
-    scene.has_handed_over(drained).await?;
+    process.run_cli(&["node", "undrain"], &[])?;
+    let output = process.run_cli(&["node", "drain"], &["--over", "1s"])?;
+    ensure_contains(&output, "is drained")?;
+    ensure!(fixture.connections(drained).await? == 0);
+    fixture.wait_for_handover(drained).await?;
     ensure!(process.probe("/readyz?for=leader").await? == 503);
     ensure!(process.probe("/readyz?for=api").await? == 200);
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
-    scene.is_mined_at(other).await?;
+    fixture.wait_for_miners(other).await?;
     wait::until("the others tell of it", DEADLINE, || async {
-        let table = scene.pool.health().await?;
-        holds(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
-        let phase = scene.phase_of(drained, other).await?;
+        let table = fixture.pool.health().await?;
+        ensure_contains(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
+        let phase = fixture.drain_phase(drained, other).await?;
         Ok((phase == "drained").then_some(()))
     })
     .await?;
-    let newcomer = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
-    let error = newcomer.await.err().context("a drained node takes miners")?;
+    let new_miner = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
+    let error = new_miner.await.err().context("a drained node takes miners")?;
     ensure!(!error.is::<Elapsed>(), "a drained node lets miners wait");
 
     // A drained node that is forced to become the leader hands over again.
-    scene.pool.insist(&["transfer"], &[&drained.to_string()]).await?;
-    scene.has_handed_over(drained).await?;
+    fixture.pool.retry_command(&["transfer"], &[&drained.to_string()]).await?;
+    fixture.wait_for_handover(drained).await?;
 
-    process.tell(&["node", "undrain"], &[])?;
-    scene.is_ready(drained, 200).await?;
-    scene.is_mined_at(drained).await?;
+    process.run_cli(&["node", "undrain"], &[])?;
+    fixture.wait_for_readiness(drained, 200).await?;
+    fixture.wait_for_miners(drained).await?;
     ensure!(process.metric("raftpool_node_draining").await? == 0.0);
-    scene.nothing_is_lost(other).await
+    fixture.assert_no_share_lost(other).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> Result<()> {
-    let scene = Scene::start().await?;
-    let stopped = scene.pool.leader().await?;
+async fn terminated_leader_drains_first_and_exits_cleanly() -> Result<()> {
+    let fixture = DrainFixture::start().await?;
+    let stopped = fixture.pool.leader().await?;
     let other = stopped % 3 + 1;
-    let process = &scene.member(stopped)?.process;
+    let process = &fixture.member(stopped)?.process;
     process.terminate().await?;
     let code = process.exit_code().await?;
     ensure!(code == Some(0), "exit code {code:?}: {}", process.log());
@@ -210,24 +209,25 @@ async fn a_leader_that_is_told_to_stop_lets_go_first_and_ends_with_success() -> 
     let phases = ["waiting", "leaving", "drained"];
     let positions = phases.map(|phase| log.find(&format!("phase=\"{phase}\"")));
     ensure!(positions[0].is_some() && positions.is_sorted(), "{log}");
-    ensure!(scene.pool.leader().await? != stopped);
-    let obstacle = scene.member(other)?.process.refusal(&["node", "drain"], &[])?;
-    holds(&obstacle, &format!("node {stopped} is unreachable"))?;
-    scene.nothing_is_lost(other).await
+    ensure!(fixture.pool.leader().await? != stopped);
+    let error = fixture.member(other)?.process.cli_error(&["node", "drain"], &[])?;
+    ensure_contains(&error, &format!("node {stopped} is unreachable"))?;
+    fixture.assert_no_share_lost(other).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_signal_stops_a_node_at_once() -> Result<()> {
-    let scene =
-        Scene::start_with(PoolOptions { stop_wait_ms: 600_000, ..PoolOptions::default() }).await?;
-    let process = &scene.member(1)?.process;
-    scene.is_ready(1, 200).await?;
+    let fixture =
+        DrainFixture::start_with(PoolOptions { stop_wait_ms: 600_000, ..PoolOptions::default() })
+            .await?;
+    let process = &fixture.member(1)?.process;
+    fixture.wait_for_readiness(1, 200).await?;
     process.terminate().await?;
-    scene.is_draining(1).await?;
+    fixture.wait_until_draining(1).await?;
     process.terminate().await?;
     let code = process.exit_code().await?;
     ensure!(code == Some(0), "exit code {code:?}: {}", process.log());
-    scene.nothing_is_lost(2).await
+    fixture.assert_no_share_lost(2).await
 }
 
 /// Returns a wrapper script for the binary. Hashing and copying the debug binary itself would
@@ -240,7 +240,7 @@ fn wrapper(version: &str) -> Result<String> {
 /// Returns the command that runs the upgrade script on all nodes. The old and new programs are
 /// different wrappers, so that the script has a file to replace. The nodes run the same binary
 /// throughout.
-fn upgrade(pool: &ClusterPool) -> Result<Command> {
+fn upgrade_command(pool: &ClusterPool) -> Result<Command> {
     for member in pool.members() {
         write_program(&member.program(), &wrapper("old")?)?;
     }
@@ -250,24 +250,24 @@ fn upgrade(pool: &ClusterPool) -> Result<Command> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_upgrade_script_takes_every_node_in_turn_and_no_share_is_lost() -> Result<()> {
-    let scene = Scene::start().await?;
-    let leader = scene.pool.leader().await?;
-    let command = upgrade(&scene.pool)?;
-    let output = run_script(&scene.pool, command, async |_| Ok(())).await?;
-    let (said, complained) =
+async fn the_upgrade_script_restarts_each_node_without_losing_shares() -> Result<()> {
+    let fixture = DrainFixture::start().await?;
+    let leader = fixture.pool.leader().await?;
+    let command = upgrade_command(&fixture.pool)?;
+    let output = run_script(&fixture.pool, command, async |_| Ok(())).await?;
+    let (stdout, stderr) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    println!("{said}{complained}");
-    ensure!(output.status.success(), "{said}{complained}");
-    holds(&said, &format!("node {leader} is the leader and will be upgraded last"))?;
-    let last = said.lines().rfind(|line| line.contains("restarting"));
-    holds(last.unwrap_or_default(), &format!("node {leader}:"))?;
+    println!("{stdout}{stderr}");
+    ensure!(output.status.success(), "{stdout}{stderr}");
+    ensure_contains(&stdout, &format!("node {leader} is the leader and will be upgraded last"))?;
+    let last = stdout.lines().rfind(|line| line.contains("restarting"));
+    ensure_contains(last.unwrap_or_default(), &format!("node {leader}:"))?;
     let program = wrapper("new")?.into_bytes();
-    for member in scene.pool.members() {
+    for member in fixture.pool.members() {
         let installed = std::fs::read(member.program())?;
         ensure!(installed == program, "node {} has the old one", member.id);
-        scene.is_ready(member.id, 200).await?;
-        scene.is_mined_at(member.id).await?;
+        fixture.wait_for_readiness(member.id, 200).await?;
+        fixture.wait_for_miners(member.id).await?;
     }
-    scene.nothing_is_lost(1).await
+    fixture.assert_no_share_lost(1).await
 }

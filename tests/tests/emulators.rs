@@ -17,7 +17,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
-use miners::{Answer, Emulator, GetworkEmulator, GetworkKind, Gone, Kind, Wire, XatumEmulator};
+use miners::{
+    Disconnected, Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, Wire, XatumEmulator,
+};
 use raftpool_pow::Algorithm;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
@@ -35,7 +37,7 @@ const BLOCK_INTERVAL: Duration = Duration::from_millis(700);
 
 /// A mining protocol and the connection that carries it.
 #[derive(Debug, Clone, Copy)]
-enum Way {
+enum Transport {
     Plain(Kind),
     Tls(Kind),
     /// Getwork on the API listener.
@@ -47,7 +49,7 @@ enum Way {
     XatumTls,
 }
 
-impl Way {
+impl Transport {
     fn worker(self) -> String {
         match self {
             Self::Plain(kind) => format!("{kind:?}-plain"),
@@ -74,44 +76,44 @@ enum Miner {
 }
 
 impl Miner {
-    async fn connect(way: Way, node: &Member, root: &Path) -> Result<Self> {
-        let gone = |_: Gone| anyhow::anyhow!("the node closed");
+    async fn connect(transport: Transport, node: &Member, root: &Path) -> Result<Self> {
+        let closed = |_: Disconnected| anyhow::anyhow!("the node closed");
         let addresses = node.process.addresses().context("the node does not run")?;
-        let door = |number: usize| addresses.stratum.get(number).copied();
-        let (address, is_encrypted) = match way {
-            Way::Plain(_) | Way::Xatum => (door(0), false),
-            Way::Tls(_) | Way::XatumTls => (door(0), true),
-            Way::Http(_) => (Some(addresses.api), false),
-            Way::Getwork(_) => (door(1), false),
-            Way::GetworkTls(_) => (door(1), true),
+        let listener = |number: usize| addresses.stratum.get(number).copied();
+        let (address, is_encrypted) = match transport {
+            Transport::Plain(_) | Transport::Xatum => (listener(0), false),
+            Transport::Tls(_) | Transport::XatumTls => (listener(0), true),
+            Transport::Http(_) => (Some(addresses.api), false),
+            Transport::Getwork(_) => (listener(1), false),
+            Transport::GetworkTls(_) => (listener(1), true),
         };
         let address: SocketAddr = address.context("no miners are served")?;
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
-        let wire: Box<dyn Wire> = match is_encrypted {
+        let connection: Box<dyn Wire> = match is_encrypted {
             false => Box::new(stream),
             true => Box::new(tls::handshake(stream, root).await?),
         };
-        let worker = way.worker();
-        match way {
-            Way::Plain(kind) | Way::Tls(kind) => {
-                let login = Emulator::login(kind, wire, MINERS[0], &worker);
-                Ok(Self::Stratum(Box::new(login.await.map_err(gone)?)))
+        let worker = transport.worker();
+        match transport {
+            Transport::Plain(kind) | Transport::Tls(kind) => {
+                let login = Emulator::login(kind, connection, MINERS[0], &worker);
+                Ok(Self::Stratum(Box::new(login.await.map_err(closed)?)))
             }
-            Way::Http(kind) | Way::Getwork(kind) | Way::GetworkTls(kind) => {
+            Transport::Http(kind) | Transport::Getwork(kind) | Transport::GetworkTls(kind) => {
                 // The proxy appends its version to the worker name.
                 let worker = worker.trim_end_matches("v1.1.0");
-                let login = GetworkEmulator::login(kind, wire, MINERS[0], worker);
-                Ok(Self::Getwork(Box::new(login.await.map_err(gone)?)))
+                let login = GetworkEmulator::login(kind, connection, MINERS[0], worker);
+                Ok(Self::Getwork(Box::new(login.await.map_err(closed)?)))
             }
-            Way::Xatum | Way::XatumTls => {
-                let login = XatumEmulator::login(wire, MINERS[0], &worker);
-                Ok(Self::Xatum(Box::new(login.await.map_err(gone)?)))
+            Transport::Xatum | Transport::XatumTls => {
+                let login = XatumEmulator::login(connection, MINERS[0], &worker);
+                Ok(Self::Xatum(Box::new(login.await.map_err(closed)?)))
             }
         }
     }
 
-    async fn share(&mut self) -> Result<Answer, Gone> {
+    async fn share(&mut self) -> Result<ShareResponse, Disconnected> {
         match self {
             Self::Stratum(miner) => miner.share(false).await,
             Self::Getwork(miner) => miner.share().await,
@@ -130,36 +132,37 @@ impl Miner {
 
 /// Share outcomes of one worker.
 #[derive(Debug, Default)]
-struct Count {
+struct ShareCounts {
     accepted: u64,
-    unanswered: u64,
+    unacknowledged: u64,
 }
 
 /// Runs one miner through the whole scenario.
 async fn mine(
-    way: Way,
+    transport: Transport,
     pool: Arc<ClusterPool>,
     leader: u64,
     mut is_killed: watch::Receiver<bool>,
-    is_ready: tokio::sync::mpsc::Sender<Way>,
-) -> Result<(Way, Count)> {
+    is_ready: tokio::sync::mpsc::Sender<Transport>,
+) -> Result<(Transport, ShareCounts)> {
     let root = pool.root().to_owned();
-    let mut count = Count::default();
-    let mut miner = Miner::connect(way, &*pool.member(leader)?, &root).await?;
+    let mut count = ShareCounts::default();
+    let mut miner = Miner::connect(transport, &*pool.member(leader)?, &root).await?;
     let first = miner.difficulty();
-    let share = |answer: Result<Answer, Gone>, count: &mut Count| match answer {
-        Ok(Answer::Accepted) => {
-            count.accepted += 1;
-            Ok(true)
-        }
-        Ok(Answer::Refused(words)) => bail!("{}: {words}", way.worker()),
-        Err(Gone) => {
-            count.unanswered += 1;
-            Ok(false)
-        }
-    };
+    let share =
+        |response: Result<ShareResponse, Disconnected>, count: &mut ShareCounts| match response {
+            Ok(ShareResponse::Accepted) => {
+                count.accepted += 1;
+                Ok(true)
+            }
+            Ok(ShareResponse::Rejected(message)) => bail!("{}: {message}", transport.worker()),
+            Err(Disconnected) => {
+                count.unacknowledged += 1;
+                Ok(false)
+            }
+        };
     let deadline = Instant::now() + DEADLINE;
-    while miner.difficulty() < 2 * first && !way.is_fixed() {
+    while miner.difficulty() < 2 * first && !transport.is_fixed() {
         ensure!(Instant::now() < deadline, "the difficulty is still {first}");
         ensure!(share(miner.share().await, &mut count)?, "the leader closed");
     }
@@ -169,8 +172,8 @@ async fn mine(
     let survivor = survivor.context("another node")?;
     let stored = tokio::spawn(async move {
         wait::until("the difficulty is in the books", DEADLINE, || async {
-            let known = stored_difficulty(&survivor, &way.worker()).await?;
-            Ok((way.is_fixed() || known >= reached).then_some(()))
+            let known = stored_difficulty(&survivor, &transport.worker()).await?;
+            Ok((transport.is_fixed() || known >= reached).then_some(()))
         })
         .await
     });
@@ -179,7 +182,7 @@ async fn mine(
         ensure!(share(miner.share().await, &mut count)?, "the leader closed");
     }
     stored.await??;
-    is_ready.send(way).await.context("the test is over")?;
+    is_ready.send(transport).await.context("the test is over")?;
     // Drop the sender, so that the receiver sees the channel close if another miner fails.
     drop(is_ready);
     // Mine until the connection breaks, possibly with a share in flight.
@@ -187,28 +190,28 @@ async fn mine(
     is_killed.wait_for(|is_killed| *is_killed).await?;
     drop(miner);
 
-    let mut miner = reconnect(way, &pool, leader).await?;
+    let mut miner = reconnect(transport, &pool, leader).await?;
     let after = miner.difficulty();
     ensure!(
-        after >= reached && (way.is_fixed() || after >= 2 * first),
+        after >= reached && (transport.is_fixed() || after >= 2 * first),
         "{} had reached {reached} and goes on with {after}",
-        way.worker()
+        transport.worker()
     );
     for _ in 0..SHARES_AFTER {
         ensure!(share(miner.share().await, &mut count)?, "a living node closed");
     }
-    Ok((way, count))
+    Ok((transport, count))
 }
 
 /// Tries the surviving nodes in turn, as a miner does with its configured pools.
-async fn reconnect(way: Way, pool: &ClusterPool, dead: u64) -> Result<Miner> {
+async fn reconnect(transport: Transport, pool: &ClusterPool, dead: u64) -> Result<Miner> {
     let root = pool.root().to_owned();
     wait::until("a living node takes the miner", DEADLINE, || async {
         for member in pool.members() {
             if member.id == dead {
                 continue;
             }
-            if let Ok(miner) = Miner::connect(way, &member, &root).await {
+            if let Ok(miner) = Miner::connect(transport, &member, &root).await {
                 return Ok(Some(miner));
             }
         }
@@ -232,40 +235,43 @@ async fn worker_row(node: &Member, worker: &str) -> Result<serde_json::Value> {
 }
 
 /// Compares the miners' responses with the shares that a surviving node has credited.
-async fn audit(pool: &ClusterPool, counts: Vec<(Way, Count)>) -> Result<()> {
+async fn audit(pool: &ClusterPool, counts: Vec<(Transport, ShareCounts)>) -> Result<()> {
     let running = pool.running().await;
     let survivor = running.first().context("a living node")?;
-    for (way, count) in counts {
-        let row = worker_row(survivor, &way.worker()).await?;
-        let booked = row["shares"].as_u64().context("shares")?;
-        println!("{}: {count:?}, {booked} booked", way.worker());
-        let most = count.accepted + count.unanswered;
-        ensure!((count.accepted..=most).contains(&booked), "{way:?}: {booked} booked, {count:?}");
+    for (transport, count) in counts {
+        let row = worker_row(survivor, &transport.worker()).await?;
+        let credited = row["shares"].as_u64().context("shares")?;
+        println!("{}: {count:?}, {credited} booked", transport.worker());
+        let max = count.accepted + count.unacknowledged;
+        ensure!(
+            (count.accepted..=max).contains(&credited),
+            "{transport:?}: {credited} booked, {count:?}"
+        );
         let rejects = row["rejects"].as_object().context("rejects")?;
-        ensure!(rejects.values().all(|count| count == &json!(0)), "{way:?}: {rejects:?}");
+        ensure!(rejects.values().all(|count| count == &json!(0)), "{transport:?}: {rejects:?}");
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_known_miner_survives_the_death_of_the_leader() -> Result<()> {
-    let mut ways = vec![Way::Xatum, Way::XatumTls];
-    ways.extend(Kind::of(Algorithm::V3).map(Way::Plain));
-    ways.extend(Kind::of(Algorithm::V3).map(Way::Tls));
-    ways.extend(GetworkKind::ALL.map(Way::Http));
-    ways.extend(GetworkKind::ALL.map(Way::Getwork));
-    ways.extend(GetworkKind::ALL.map(Way::GetworkTls));
-    survive(Algorithm::V3, ways).await
+async fn every_known_miner_survives_leader_failure() -> Result<()> {
+    let mut transports = vec![Transport::Xatum, Transport::XatumTls];
+    transports.extend(Kind::supporting(Algorithm::V3).map(Transport::Plain));
+    transports.extend(Kind::supporting(Algorithm::V3).map(Transport::Tls));
+    transports.extend(GetworkKind::ALL.map(Transport::Http));
+    transports.extend(GetworkKind::ALL.map(Transport::Getwork));
+    transports.extend(GetworkKind::ALL.map(Transport::GetworkTls));
+    run_failover(Algorithm::V3, transports).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn miners_of_version_2_survive_the_death_of_the_leader() -> Result<()> {
-    let mut ways: Vec<_> = Kind::of(Algorithm::V2).map(Way::Plain).collect();
-    ways.extend(Kind::of(Algorithm::V2).map(Way::Tls));
-    survive(Algorithm::V2, ways).await
+async fn miners_of_version_2_survive_leader_failure() -> Result<()> {
+    let mut transports: Vec<_> = Kind::supporting(Algorithm::V2).map(Transport::Plain).collect();
+    transports.extend(Kind::supporting(Algorithm::V2).map(Transport::Tls));
+    run_failover(Algorithm::V2, transports).await
 }
 
-async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
+async fn run_failover(algorithm: Algorithm, transports: Vec<Transport>) -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions {
             share_difficulty: START,
@@ -278,13 +284,13 @@ async fn survive(algorithm: Algorithm, ways: Vec<Way>) -> Result<()> {
     })
     .await?;
     let counts = tokio::select! {
-        counts = mine_across_failover(&pool, &ways) => counts?,
+        counts = mine_across_failover(&pool, &transports) => counts?,
         Err(error) = grow_chain(&pool) => return Err(error),
     };
     audit(&pool, counts).await?;
     for member in pool.running().await {
         ensure!(member.process.stop().await, "node {} did not stop cleanly", member.id);
-        member.process.verify_books()?;
+        member.process.verify_ledger()?;
     }
     Ok(())
 }
@@ -300,22 +306,26 @@ async fn grow_chain(pool: &ClusterPool) -> Result<Infallible> {
     }
 }
 
-async fn mine_across_failover(pool: &Arc<ClusterPool>, ways: &[Way]) -> Result<Vec<(Way, Count)>> {
+async fn mine_across_failover(
+    pool: &Arc<ClusterPool>,
+    transports: &[Transport],
+) -> Result<Vec<(Transport, ShareCounts)>> {
     let leader = pool.leader().await?;
     let (killed, is_killed) = watch::channel(false);
-    let (is_ready, mut ready) = tokio::sync::mpsc::channel(ways.len());
-    let tasks: Vec<_> = ways
+    let (is_ready, mut ready) = tokio::sync::mpsc::channel(transports.len());
+    let tasks: Vec<_> = transports
         .iter()
-        .map(|way| {
-            let mining = mine(*way, pool.clone(), leader, is_killed.clone(), is_ready.clone());
-            let name = way.worker();
+        .map(|transport| {
+            let mining =
+                mine(*transport, pool.clone(), leader, is_killed.clone(), is_ready.clone());
+            let name = transport.worker();
             tokio::spawn(async move { mining.await.context(name) })
         })
         .collect();
     drop(is_ready);
     let mut all_ready = 0;
     // Ends early if a miner fails. Its error is returned below.
-    while all_ready < ways.len() && ready.recv().await.is_some() {
+    while all_ready < transports.len() && ready.recv().await.is_some() {
         all_ready += 1;
     }
     pool.member(leader)?.process.kill().await;

@@ -3,22 +3,22 @@
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
-use raftpool_tests::story::{
-    atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use serde_json::json;
 
 use crate::runbooks::mine_block;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_share_becomes_a_confirmed_payout_and_a_restart_goes_on() -> Result<()> {
+async fn share_becomes_a_confirmed_payout_before_and_after_restart() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
 
     // A second miner has work in the window, so that the block is shared.
     let mut other = ScriptedMiner::connect(pool.stratum(), MINERS[1], "other", "x").await?;
     other.mine(other.difficulty).await?;
-    ensure!(other.accepted == 1, "refused: {:?}", other.refused);
+    ensure!(other.accepted == 1, "refused: {:?}", other.rejected);
 
     let hash = find_block(&pool).await?;
     let path = format!("/api/v1/blocks/{hash}");
@@ -31,7 +31,7 @@ async fn a_share_becomes_a_confirmed_payout_and_a_restart_goes_on() -> Result<()
         + on_chain["total_fees"].as_u64().context("total_fees")?;
     ensure!(atomic(&settled["amount_atomic"]) == Some(amount.into()), "{settled}");
 
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     ensure!(audit_payouts(&pool).await? >= 1, "nothing was paid");
     for address in MINERS {
         let miner = pool.api(&format!("/api/v1/miners/{address}")).await?;
@@ -40,28 +40,28 @@ async fn a_share_becomes_a_confirmed_payout_and_a_restart_goes_on() -> Result<()
 
     let before = pool.api("/api/v1/pool").await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()?;
+    pool.verify_ledger()?;
     pool.start_node(&[]).await?;
     let after = pool.api("/api/v1/pool").await?;
     for part in ["totals", "accounts", "digest"] {
         ensure!(before[part] == after[part], "{part} changed over a restart");
     }
     find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     audit_payouts(&pool).await?;
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_solo_block_pays_its_finder_alone_and_an_orphan_pays_nobody() -> Result<()> {
+async fn solo_block_pays_only_its_finder_and_orphan_pays_nothing() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let mut solo = ScriptedMiner::connect(pool.stratum(), MINERS[1], "w", "scheme=solo").await?;
     mine_block(&pool, &mut solo).await?;
-    ensure!(solo.accepted == 1, "refused: {:?}", solo.refused);
+    ensure!(solo.accepted == 1, "refused: {:?}", solo.rejected);
     let blocks = pool.api("/api/v1/blocks").await?;
     ensure!(blocks["items"][0]["scheme"] == json!("solo"), "{blocks}");
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let finder = pool.api(&format!("/api/v1/miners/{}", MINERS[1])).await?;
     ensure!(atomic(&finder["paid_atomic"]) > Some(0), "{finder}");
 
@@ -85,8 +85,8 @@ async fn a_solo_block_pays_its_finder_alone_and_an_orphan_pays_nobody() -> Resul
 async fn rpc(pool: &Pool, method: &str, params: serde_json::Value) -> Result<serde_json::Value> {
     let request = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
     let url = format!("{}/json_rpc", pool.network.addresses.daemon);
-    let answer = reqwest::Client::new().post(url).json(&request).send().await?;
-    let answer: serde_json::Value = answer.json().await?;
-    ensure!(answer["error"].is_null(), "{answer}");
-    Ok(answer["result"].clone())
+    let response = reqwest::Client::new().post(url).json(&request).send().await?;
+    let response: serde_json::Value = response.json().await?;
+    ensure!(response["error"].is_null(), "{response}");
+    Ok(response["result"].clone())
 }

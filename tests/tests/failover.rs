@@ -13,14 +13,14 @@ use raftpool_tests::cluster::{
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{Through, find_block, hashing_options};
+use raftpool_tests::scenario::{PoolView, find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 150;
 /// Timeout for one message from the pool.
-const PATIENCE: Duration = Duration::from_secs(30);
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a node waits for a quorum before it rejects a share.
 const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
@@ -60,7 +60,7 @@ async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
 /// Submits one share and waits for the response.
 async fn submit_share(miner: &mut ScriptedMiner) -> Result<()> {
     submit_for_newest_job(miner).await?;
-    miner.read_answers().await
+    miner.read_responses().await
 }
 
 /// Produces two blocks, and waits for a job after each.
@@ -68,13 +68,13 @@ async fn expect_jobs(pool: &ClusterPool, miner: &mut ScriptedMiner) -> Result<()
     for _ in 0..2 {
         let block = json!({"count": 1});
         pool.network.control("produce_blocks", block).await?;
-        while miner.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
+        while miner.read_one(READ_TIMEOUT).await?["method"] != json!("mining.notify") {}
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> Result<()> {
+async fn followers_keep_sending_jobs_when_the_leader_is_killed() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let leader = pool.leader().await?;
     let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
@@ -96,13 +96,13 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     // The share survives the election, unless a slow machine exceeds the node's quorum timeout.
     let may_be_rejected = |miner: &ScriptedMiner| {
         let has_expired = submitted.elapsed() >= NO_QUORUM_WAIT;
-        let mut rejections = miner.refused.iter();
+        let mut rejections = miner.rejected.iter();
         rejections.all(|message| has_expired && message.contains("no quorum"))
     };
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
+    ensure!(may_be_rejected(waiting), "{:?}", waiting.rejected);
     voter.process.thaw().await?;
-    waiting.read_answers().await?;
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
+    waiting.read_responses().await?;
+    ensure!(may_be_rejected(waiting), "{:?}", waiting.rejected);
     wait::until("another node leads", DEADLINE, || async {
         Ok(pool.leader_now().await.filter(|new| *new != leader))
     })
@@ -110,13 +110,13 @@ async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> R
     for (node, miner) in others.iter().zip(&mut miners) {
         let before = miner.accepted;
         submit_share(miner).await?;
-        ensure!(miner.accepted > before, "node {node}: {:?}", miner.refused);
+        ensure!(miner.accepted > before, "node {node}: {:?}", miner.rejected);
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() -> Result<()> {
+async fn without_quorum_jobs_continue_and_shares_are_rejected() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let mut miner = connect(&pool, 1, "lonely").await?;
     submit_share(&mut miner).await?;
@@ -125,10 +125,10 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
     }
     miner.submit_fresh(1).await?;
     expect_jobs(&pool, &mut miner).await?;
-    miner.read_answers().await?;
+    miner.read_responses().await?;
     expect_jobs(&pool, &mut miner).await?;
-    let refused = miner.refused.last().context("a refusal")?;
-    ensure!(refused.contains("no quorum"), "{refused}");
+    let rejection = miner.rejected.last().context("a refusal")?;
+    ensure!(rejection.contains("no quorum"), "{rejection}");
     let ready = pool.member(1)?.process.api("/readyz").await;
     ensure!(ready.is_err(), "nobody is to be sent here: {ready:?}");
 
@@ -137,12 +137,12 @@ async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() 
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
     submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 2, "{:?}", miner.refused);
+    ensure!(miner.accepted == 2, "{:?}", miner.rejected);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node() -> Result<()> {
+async fn worker_keeps_difficulty_and_gets_unique_extra_nonce_on_any_node() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     auto_mine(&pool).await?;
     let mut nonces = BTreeSet::new();
@@ -151,7 +151,7 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
     // Without hashing, shares can be sent very quickly, so the difficulty rises.
     while miner.difficulty < 4 * first {
         miner.submit_fresh(20).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         miner.read_within(Duration::from_millis(50)).await?;
     }
     let reached = miner.difficulty;
@@ -183,7 +183,7 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others() -> Result<()> {
+async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
     let pool = three_nodes(hashing_options()).await?;
     let network = &pool.network;
     network.control("produce_blocks", json!({"count": 1})).await?;
@@ -199,7 +199,7 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
         .await?;
 
     let node = &cut_off.process;
-    find_block(Through { network, node }).await?;
+    find_block(PoolView { network, node }).await?;
     auto_mine(&pool).await?;
     let settled = wait::until("the block is settled", DEADLINE, || async {
         let blocks = pool.member(1)?.process.api("/api/v1/blocks?limit=1").await?;
@@ -217,7 +217,7 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
 }
 
 /// Replaces text in a node's configuration. Fails if the text is absent.
-fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
+fn replace_in_config(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
     let file = node.config_file();
     let text = std::fs::read_to_string(&file)?;
     ensure!(text.contains(from), "`{from}` is not in {text}");
@@ -225,52 +225,52 @@ fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Result<()> {
+async fn node_with_a_new_port_is_rediscovered_and_serves_miners() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
     let (before, now) = (moved.address().to_string(), free_address()?.to_string());
-    configure(&moved.process, &before, &now)?;
+    replace_in_config(&moved.process, &before, &now)?;
     moved.process.start(&[]).await?;
     wait::until("the cluster has the new address", DEADLINE, || async {
         let nodes = pool.health().await?.status["nodes"].clone();
         let nodes = nodes.as_array().context("nodes")?.clone();
-        let is_there =
+        let is_updated =
             nodes.iter().any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
-        Ok(is_there.then_some(()))
+        Ok(is_updated.then_some(()))
     })
     .await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let mut miner = connect(&pool, moved.id, "stayer").await?;
     submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Result<()> {
+async fn duplicate_node_exits_and_both_report_the_conflict() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let original = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(original.process.stop().await, "it did not stop cleanly");
-    let place = pool.root().join("copy");
-    copy_all(original.directory(), &place)?;
+    let directory = pool.root().join("copy");
+    copy_all(original.directory(), &directory)?;
     original.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
 
-    let copy = NodeProcess::new("copy", &place, Vec::new())?;
+    let copy = NodeProcess::new("copy", &directory, Vec::new())?;
     let before = original.address().to_string();
-    configure(&copy, &before, &free_address()?.to_string())?;
-    let log = copy.start_in_vain().await?;
+    replace_in_config(&copy, &before, &free_address()?.to_string())?;
+    let log = copy.start_expecting_failure().await?;
     let id = original.id;
     ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");
     wait::until("the other one says it too", DEADLINE, || async {
         let problems = pool.health().await?.status["problems"].to_string();
-        let is_told = problems.contains(&format!("node {id} is running twice"));
-        Ok(is_told.then_some(()))
+        let is_reported = problems.contains(&format!("node {id} is running twice"));
+        Ok(is_reported.then_some(()))
     })
     .await?;
     let mut miner = connect(&pool, id, "stayer").await?;
     submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     Ok(())
 }

@@ -5,7 +5,7 @@ use futures_util::{SinkExt, StreamExt};
 use raftpool_chain::MinerWork;
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
-use raftpool_tests::story::hashing_options;
+use raftpool_tests::scenario::hashing_options;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::{self, Message};
@@ -14,7 +14,7 @@ use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_getwork_share_is_booked_and_a_shutdown_says_goodbye() -> Result<()> {
+async fn getwork_share_is_credited_and_shutdown_sends_a_close_frame() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let api = pool.node.addresses().context("the node runs")?.api;
@@ -34,23 +34,23 @@ async fn a_getwork_share_is_booked_and_a_shutdown_says_goodbye() -> Result<()> {
         [(format!("/getwork/{}x/rig1", MINERS[0]), 400), (format!("/getwork/{}", MINERS[0]), 404)]
     {
         match connect_async(format!("ws://{api}{path}")).await {
-            Err(tungstenite::Error::Http(answer)) => {
-                ensure!(answer.status() == status, "{path}: {}", answer.status());
+            Err(tungstenite::Error::Http(response)) => {
+                ensure!(response.status() == status, "{path}: {}", response.status());
             }
             other => bail!("{path}: {other:?}"),
         }
     }
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    let goodbye = loop {
+    let close_frame = loop {
         match socket.next().await {
             Some(Ok(Message::Close(frame))) => break frame.context("no reason")?,
             Some(Ok(_)) => {}
             other => bail!("cut off: {other:?}"),
         }
     };
-    ensure!(goodbye.reason.contains("is shutting down"), "{goodbye:?}");
-    pool.verify_books()
+    ensure!(close_frame.reason.contains("is shutting down"), "{close_frame:?}");
+    pool.verify_ledger()
 }
 
 async fn next(socket: &mut Socket) -> Result<Value> {

@@ -100,7 +100,7 @@ fn has_metric(registry: &Registry, line: &str) -> Result<bool> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn late_shares_survive_one_seed_change_and_no_request_creates_a_seed() -> Result<()> {
+async fn previous_seed_stays_usable_and_unknown_seeds_are_rejected() -> Result<()> {
     let registry = Registry::new();
     let pool = start(child()?, DEADLINE, &registry)?;
     // More callers than hashing threads, all arriving before the hasher is ready.
@@ -138,7 +138,7 @@ async fn late_shares_survive_one_seed_change_and_no_request_creates_a_seed() -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_killed_hasher_fails_its_pending_requests_and_returns_with_its_seeds() -> Result<()> {
+async fn killed_hasher_fails_pending_requests_and_restarts_with_its_seeds() -> Result<()> {
     let registry = Registry::new();
     let pool = Arc::new(start(child()?, DEADLINE, &registry)?);
     pool.prepare([2; 32]);
@@ -237,8 +237,7 @@ fn denying_write_execute(program: PathBuf) -> Command {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hardened_node_gets_the_jit_from_the_service_and_the_interpreter_without_it() -> Result<()>
-{
+async fn hardened_node_uses_jit_service_or_falls_back_to_interpreter() -> Result<()> {
     if !denying_write_execute("/bin/true".into()).status()?.success() {
         return environment::skip("the kernel has no PR_SET_MDWE (Linux 6.3)");
     }
@@ -269,7 +268,7 @@ async fn a_hardened_node_gets_the_jit_from_the_service_and_the_interpreter_witho
 }
 
 #[test]
-fn the_benchmark_prints_both_rates_and_a_hasher_without_a_node_explains_itself() -> Result<()> {
+fn benchmark_prints_rates_and_hasher_requires_a_socket() -> Result<()> {
     let run = |arguments: &str| -> Result<_> {
         let mut command = Command::new(executable()?);
         Ok(command.args(arguments.split(' ')).stdin(Stdio::null()).output()?)

@@ -23,13 +23,13 @@ async fn connect(pool: &Pool) -> Result<TlsStream<TcpStream>> {
 }
 
 /// Requests `/livez` on a persistent connection and expects status 200.
-async fn ask(stream: &mut TlsStream<TcpStream>) -> Result<()> {
+async fn check_livez(stream: &mut TlsStream<TcpStream>) -> Result<()> {
     let request = format!("GET /livez HTTP/1.1\r\nHost: {}\r\n\r\n", tls::NAME);
     stream.write_all(request.as_bytes()).await?;
-    let mut answer = [0; 1_024];
-    let read = tokio::time::timeout(DEADLINE, stream.read(&mut answer)).await??;
-    let answer = String::from_utf8_lossy(&answer[..read]);
-    ensure!(answer.starts_with("HTTP/1.1 200 "), "{answer}");
+    let mut response = [0; 1_024];
+    let read = tokio::time::timeout(DEADLINE, stream.read(&mut response)).await??;
+    let response = String::from_utf8_lossy(&response[..read]);
+    ensure!(response.starts_with("HTTP/1.1 200 "), "{response}");
     Ok(())
 }
 
@@ -38,8 +38,8 @@ fn findings(pool: &Pool, variable: (&str, &str)) -> Result<String> {
     let command = command.args(["doctor", "--output", "json"]);
     let output = command.arg(pool.config_file()).envs([variable]).output()?;
     let findings: Vec<Value> = serde_json::from_slice(&output.stdout)?;
-    let of_tls = findings.iter().filter(|one| one["subject"] == "api.tls");
-    Ok(of_tls.map(Value::to_string).collect())
+    let tls_findings = findings.iter().filter(|finding| finding["subject"] == "api.tls");
+    Ok(tls_findings.map(Value::to_string).collect())
 }
 
 fn write_certificate(directory: &Path) -> Result<()> {
@@ -50,7 +50,7 @@ fn write_certificate(directory: &Path) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_certificate_is_replaced_while_the_api_serves_and_its_faults_are_told() -> Result<()> {
+async fn certificate_is_reloaded_and_its_problems_are_reported() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.node.metric(EXPIRES).await? == 0.0);
     ensure!(connect(&pool).await.is_err(), "TLS without a certificate");
@@ -62,7 +62,7 @@ async fn a_certificate_is_replaced_while_the_api_serves_and_its_faults_are_told(
     let variable = ("RAFTPOOL__API__TLS", section.as_str());
     pool.start_node(&[variable]).await?;
     let mut old = connect(&pool).await?;
-    ask(&mut old).await?;
+    check_livez(&mut old).await?;
     ensure!(pool.node.metric(EXPIRES).await? > 0.0);
     ensure!(pool.node.metric(FAULTS).await? == 0.0);
 
@@ -70,8 +70,8 @@ async fn a_certificate_is_replaced_while_the_api_serves_and_its_faults_are_told(
     let renewed = wait::until("the new certificate is in use", DEADLINE, || async {
         Ok(connect(&pool).await.ok())
     });
-    ask(&mut renewed.await?).await?;
-    ask(&mut old).await?;
+    check_livez(&mut renewed.await?).await?;
+    check_livez(&mut old).await?;
 
     let elsewhere = tempfile::tempdir()?;
     write_certificate(elsewhere.path())?;
@@ -81,7 +81,7 @@ async fn a_certificate_is_replaced_while_the_api_serves_and_its_faults_are_told(
         Ok((pool.node.metric(FAULTS).await? > 0.0).then_some(()))
     })
     .await?;
-    ask(&mut connect(&pool).await?).await?;
+    check_livez(&mut connect(&pool).await?).await?;
     let found = findings(&pool, variable)?;
     ensure!(found.contains("does not match the certificate"), "{found}");
     Ok(())

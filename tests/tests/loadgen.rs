@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_miner::load::{Kind, LoadReport};
+use raftpool_miner::load::{LoadReport, ShareKind};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run;
 use raftpool_tests::loadgen::Loadgen;
@@ -26,7 +26,7 @@ fn options() -> PoolOptions {
 
 /// Returns the rejected shares by error code, from the node's metrics. The ledger counts rejections
 /// only for workers that already have an accepted share.
-async fn rejects(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
+async fn rejections_by_code(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
     let mut codes = BTreeMap::new();
     for (reason, code) in [
         ("malformed", 20),
@@ -43,9 +43,9 @@ async fn rejects(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
 }
 
 async fn wait_for_more_shares(node: &NodeProcess, count: u32) -> Result<()> {
-    let wanted = node.metric(ACCEPTED).await? + f64::from(count);
+    let target = node.metric(ACCEPTED).await? + f64::from(count);
     wait::until("shares are accepted", DEADLINE, || async {
-        Ok((node.metric(ACCEPTED).await? >= wanted).then_some(()))
+        Ok((node.metric(ACCEPTED).await? >= target).then_some(()))
     })
     .await
 }
@@ -59,22 +59,22 @@ async fn wait_for_every_kind(pool: &Pool) -> Result<()> {
     }
     wait_for_more_shares(&pool.node, 30).await?;
     wait::until("every kind is rejected", DEADLINE, || async {
-        let codes = rejects(&pool.node).await?;
+        let codes = rejections_by_code(&pool.node).await?;
         Ok(codes.values().all(|count| *count > 0).then_some(()))
     })
     .await
 }
 
-fn reported(report: &LoadReport) -> BTreeMap<i64, u64> {
+fn reported_rejections(report: &LoadReport) -> BTreeMap<i64, u64> {
     let mut codes = BTreeMap::new();
-    for refusal in &report.refusals {
-        *codes.entry(refusal.code.unwrap_or(0)).or_default() += refusal.count;
+    for rejection in &report.refusals {
+        *codes.entry(rejection.code.unwrap_or(0)).or_default() += rejection.count;
     }
     codes
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
+async fn load_report_matches_the_ledger() -> Result<()> {
     const CONNECTIONS: u64 = 40;
     let pool = Pool::start(PoolOptions {
         // Miners that send low-difficulty shares must not be banned if the test runs long.
@@ -104,13 +104,13 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
     ensure!((report.connected, report.unanswered()) == (CONNECTIONS, 0), "{report}");
     ensure!(report.connects.count == CONNECTIONS, "{report}");
     ensure!(report.connect_failures.is_empty() && report.disconnects.is_empty(), "{report}");
-    for kind in Kind::ALL {
+    for kind in ShareKind::ALL {
         let shares = report.shares.get(&kind).copied().unwrap_or_default();
         ensure!(shares.sent > 0 && shares.unexpected == 0, "{kind:?}: {report}");
     }
     let sent: u64 = report.shares.values().map(|kind| kind.sent).sum();
-    let answered = pool.node.metric(SHARES).await? as u64;
-    ensure!(sent == answered, "the node counted {answered}: {report}");
+    let counted_shares = pool.node.metric(SHARES).await? as u64;
+    ensure!(sent == counted_shares, "the node counted {counted_shares}: {report}");
     ensure!(report.asked_per_second == Some(60.0), "{report}");
     ensure!((sent as f64) < 2.0 * 60.0 * report.measured_s, "{report}");
     ensure!(report.latency.count == report.accepted(), "{report}");
@@ -121,19 +121,19 @@ async fn what_a_load_reports_is_what_the_books_say() -> Result<()> {
 
     let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
     ensure!(miner["shares"] == json!(report.accepted()), "{miner}\n{report}");
-    let counted = rejects(&pool.node).await?;
-    ensure!(counted == reported(&report), "{counted:?}\n{report}");
+    let counted = rejections_by_code(&pool.node).await?;
+    ensure!(counted == reported_rejections(&report), "{counted:?}\n{report}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
+async fn load_generator_supports_tls_and_getwork() -> Result<()> {
     let pool = Pool::start(PoolOptions { has_tls: true, ..options() }).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let [certificate, _] = tls::paths(pool.directory());
     let authority = format!("--tls-ca={}", certificate.display());
     let name = format!("--tls-name={}", tls::NAME);
-    let usual = ["--connections=8", "--shares-per-second=30", UNTIL_STOPPED];
+    let common = ["--connections=8", "--shares-per-second=30", UNTIL_STOPPED];
     let api = pool.node.addresses().context("the node runs")?.api;
     let mut accepted = 0;
     for (target, arguments) in [
@@ -141,11 +141,11 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
         (pool.stratum(), &["--tls", "--tls-insecure", "--saturate", "--in-flight=4"][..]),
         (api, &["--protocol=getwork", "--duplicate-percent=20", "--malformed-percent=20"][..]),
     ] {
-        let usual = usual.iter().filter(|argument| {
+        let common = common.iter().filter(|argument| {
             // `--shares-per-second` and `--saturate` are mutually exclusive.
             !(argument.starts_with("--shares") && arguments.contains(&"--saturate"))
         });
-        let all: Vec<&str> = usual.copied().chain(arguments.iter().copied()).collect();
+        let all: Vec<&str> = common.copied().chain(arguments.iter().copied()).collect();
         let load = Loadgen::start(&[target], MINERS[0], &all)?;
         wait_for_more_shares(&pool.node, 40).await?;
         let report = load.stop().await?;
@@ -166,7 +166,7 @@ async fn a_load_speaks_tls_and_getwork_too() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
+async fn simulated_miners_fail_over_when_their_node_dies() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { hashing: false, ..options() },
         is_plain: true,
@@ -185,12 +185,12 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     let leader = pool.leader().await?;
     let other = pool.member(if leader == 1 { 2 } else { 1 })?;
     let path = format!("/api/v1/miners/{}", MINERS[0]);
-    let shares = |least: u64| {
+    let shares = |min: u64| {
         let (other, path) = (&other, &path);
         wait::until("shares are booked", DEADLINE, move || async move {
             let miner = other.process.api_if_found(path).await?;
             let shares = miner.and_then(|miner| miner["shares"].as_u64());
-            Ok(shares.filter(|shares| *shares >= least))
+            Ok(shares.filter(|shares| *shares >= min))
         })
     };
     shares(50).await?;
@@ -210,17 +210,17 @@ async fn miners_of_a_load_move_on_when_their_node_dies() -> Result<()> {
     ensure!(report.disconnects.values().sum::<u64>() == 10, "{report}");
     ensure!(report.unexpected() == 0, "{report}");
     // P1 and P2: every accepted share is credited exactly once.
-    let (accepted, unanswered) = (report.accepted(), report.unanswered());
-    let booked = shares(accepted).await?;
-    ensure!(booked <= accepted + unanswered, "{booked} booked: {report}");
+    let (accepted, unacknowledged) = (report.accepted(), report.unanswered());
+    let credited = shares(accepted).await?;
+    ensure!(credited <= accepted + unacknowledged, "{credited} booked: {report}");
     Ok(())
 }
 
 #[test]
-fn somebody_elses_pool_is_not_loaded() -> Result<()> {
+fn remote_pool_is_rejected_by_default() -> Result<()> {
     let output = run(&["loadgen", "--pool=198.51.100.7:5077", "--address=xet:a"])?;
-    let complaint = String::from_utf8_lossy(&output.stderr);
-    ensure!(!output.status.success() && complaint.contains("not on this machine"), "{complaint}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(!output.status.success() && stderr.contains("not on this machine"), "{stderr}");
     Ok(())
 }
 
@@ -231,7 +231,7 @@ async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
     wait::until("the node keeps up", 5 * DEADLINE, || async {
         let interval_s = node.metric("raftpool_stratum_share_interval_seconds").await?;
         let queued = node.metric("raftpool_stratum_verification_queue").await?;
-        let rejected = rejects(node).await?.values().sum::<u64>() as f64;
+        let rejected = rejections_by_code(node).await?.values().sum::<u64>() as f64;
         let accepted = node.metric(ACCEPTED).await?;
         let (accepted_before, rejected_before) = streak.get();
         if interval_s <= 0.2 || queued > 300.0 || rejected > rejected_before {
@@ -247,7 +247,7 @@ async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
 /// capacity of one thread. The capacity benchmark measures how much work is lost until the node has
 /// adapted.
 #[tokio::test(flavor = "multi_thread")]
-async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() -> Result<()> {
+async fn more_workers_than_a_node_can_verify_slow_shares_but_lose_no_work() -> Result<()> {
     let mut pool = Pool::start(PoolOptions {
         hashing: true,
         foreign_block_every_ms: 2_000,
@@ -279,7 +279,7 @@ async fn more_workers_than_a_node_can_verify_cost_share_frequency_and_no_work() 
         (accepted..=accepted + unknown).contains(&credited),
         "{credited}, not {accepted}: {report}"
     );
-    let shown = pool.node.tell(&["doctor"], &[]).unwrap_or_else(|it| it.to_string());
+    let shown = pool.node.run_cli(&["doctor"], &[]).unwrap_or_else(|it| it.to_string());
     ensure!(shown.contains("shares per second) in use"), "{shown}");
     Ok(())
 }

@@ -13,10 +13,10 @@ use std::time::Instant;
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::{Address, Network};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
-use raftpool_tests::story::{atomic, hashing_options, mine_until, mine_until_quiet};
+use raftpool_tests::scenario::{atomic, hashing_options, mine_until, mine_until_paid};
 use raftpool_tests::{environment, wait};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -25,7 +25,7 @@ const REASON: [&str; 2] = ["--reason", "Balance at the previous pool"];
 
 /// Starts a new pool on a wallet to which a previous pool has mined ten blocks, and from which it
 /// has paid 0.3 XEL to the returned address.
-async fn after_another_pool() -> Result<(Pool, String)> {
+async fn start_with_used_wallet() -> Result<(Pool, String)> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.stop_node().await;
     std::fs::remove_dir_all(pool.directory().join("data"))?;
@@ -50,18 +50,18 @@ fn save(directory: &Path, name: &str, text: &str) -> Result<String> {
 }
 
 fn import(node: &NodeProcess, file: &str, options: &[&str]) -> Result<String> {
-    node.tell(&["import"], &[&[file], &REASON[..], options].concat())
+    node.run_cli(&["import"], &[&[file], &REASON[..], options].concat())
 }
 
-fn rejected(node: &NodeProcess, file: &str, options: &[&str]) -> Result<String> {
-    node.refusal(&["import"], &[&[file], &REASON[..], options].concat())
+fn import_error(node: &NodeProcess, file: &str, options: &[&str]) -> Result<String> {
+    node.cli_error(&["import"], &[&[file], &REASON[..], options].concat())
 }
 
 async fn miner(node: &NodeProcess, address: &str) -> Result<Value> {
     node.api(&format!("/api/v1/miners/{address}")).await
 }
 
-async fn on_chain(pool: &Pool, address: &str) -> Result<u64> {
+async fn chain_balance(pool: &Pool, address: &str) -> Result<u64> {
     let state = pool.network_state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();
     let account = accounts.find(|account| account["address"] == address);
@@ -69,74 +69,80 @@ async fn on_chain(pool: &Pool, address: &str) -> Result<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_bad_row_or_a_short_wallet_stops_the_whole_import() -> Result<()> {
-    let (pool, _) = after_another_pool().await?;
+async fn invalid_row_or_insufficient_funds_abort_the_import() -> Result<()> {
+    let (pool, _) = start_with_used_wallet().await?;
     let (node, [first, second, ..]) = (&pool.node, MINERS);
     let file =
         |rows: &str| save(pool.directory(), "a.csv", &format!("address;amount;threshold\n{rows}"));
 
     let twice = file(&format!("{first};0,5\n{}; 0,5\n", first.to_uppercase()))?;
-    holds(&rejected(node, &twice, &[])?, "line 3: the address is also on line 2")?;
+    ensure_contains(&import_error(node, &twice, &[])?, "line 3: the address is also on line 2")?;
     let large = file(&format!("{first};0,5\n{second};5000\n"))?;
-    holds(&rejected(node, &large, &[])?, "the wallet does not cover")?;
+    ensure_contains(&import_error(node, &large, &[])?, "the wallet does not cover")?;
     let own = file(&format!("{};1\n", pool.network.addresses.pool_address))?;
-    holds(&rejected(node, &own, &[])?, "line 2: the pool cannot pay its own wallet")?;
+    ensure_contains(&import_error(node, &own, &[])?, "line 2: the pool cannot pay its own wallet")?;
     ensure!(balances(node).await? == 0);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn balances_are_checked_imported_once_and_paid_once() -> Result<()> {
-    let (mut pool, paid) = after_another_pool().await?;
+    let (mut pool, paid) = start_with_used_wallet().await?;
     let (node, [first, second, ..]) = (&pool.node, MINERS);
     let file =
         |rows: &str| save(pool.directory(), "a.csv", &format!("address;amount;threshold\n{rows}"));
 
     let good = file(&format!("{first};0,5\n{second};0,25;9\n{paid};0,3005\n"))?;
-    holds(&rejected(node, &good, &[])?, "may have been paid already")?;
+    ensure_contains(&import_error(node, &good, &[])?, "may have been paid already")?;
     let preview = import(node, &good, &["--already-paid=skip", "--dry-run"])?;
-    holds(&preview, &format!("{paid}: balance 0.30050000 XEL"))?;
+    ensure_contains(&preview, &format!("{paid}: balance 0.30050000 XEL"))?;
     ensure!(node.api("/api/v1/pool").await?["totals"]["miners"] == 0);
 
-    holds(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.75000000 XEL")?;
+    ensure_contains(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.75000000 XEL")?;
     mine_until(&pool, "the payout is confirmed", "/api/v1/payouts", |payouts| {
         (payouts["items"][0]["status"] == "confirmed").then_some(())
     })
     .await?;
-    holds(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.00000000 XEL")?;
+    ensure_contains(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.00000000 XEL")?;
     let changed = file(&format!("{first};0,6\n"))?;
-    holds(&rejected(node, &changed, &[])?, "0.50000000 XEL was imported")?;
-    mine_until_quiet(&pool).await?;
+    ensure_contains(&import_error(node, &changed, &[])?, "0.50000000 XEL was imported")?;
+    mine_until_paid(&pool).await?;
 
     let shown = miner(node, first).await?;
-    let received = u128::from(on_chain(&pool, first).await?);
+    let received = u128::from(chain_balance(&pool, first).await?);
     ensure!(atomic(&shown["earned_atomic"]) == Some(50_000_000), "{shown}");
     ensure!(received > 49_000_000 && atomic(&shown["paid_atomic"]) == Some(received));
-    ensure!(on_chain(&pool, second).await? == 0, "below its own threshold");
-    ensure!(on_chain(&pool, &paid).await? == 30_000_000, "not paid again");
+    ensure!(chain_balance(&pool, second).await? == 0, "below its own threshold");
+    ensure!(chain_balance(&pool, &paid).await? == 30_000_000, "not paid again");
     let statement = node.api(&format!("/api/v1/miners/{second}/statement")).await?;
     ensure!(statement["items"][0]["kind"] == "opening_balance", "{statement}");
-    let strays = node.tell_json(&["block", "list-stray"], &[])?;
+    let strays = node.run_cli_json(&["block", "list-stray"], &[])?;
     ensure!(strays["blocks"] == json!([]), "{strays}");
     ensure!(pool.stop_node().await);
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_database_of_xelis_pool_is_imported_undone_and_imported_again() -> Result<()> {
-    let (mut pool, _) = after_another_pool().await?;
+async fn xelis_pool_database_is_imported_undone_and_reimported() -> Result<()> {
+    let (mut pool, _) = start_with_used_wallet().await?;
     let node = &pool.node;
-    node.tell(&["payout", "pause"], &[])?;
+    node.run_cli(&["payout", "pause"], &[])?;
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/xelis-pool/pool.db");
-    holds(&rejected(node, file, &[])?, "0.00006000 XEL for blocks that had not matured")?;
-    holds(&import(node, file, &["--pending=skip"])?, "Imported 0.72600000 XEL. Addresses: 120.")?;
-    holds(&rejected(node, file, &["--pending=import"])?, "--undo")?;
-    holds(&import(node, file, &["--undo"])?, "Took back 0.72600000 XEL")?;
+    ensure_contains(
+        &import_error(node, file, &[])?,
+        "0.00006000 XEL for blocks that had not matured",
+    )?;
+    ensure_contains(
+        &import(node, file, &["--pending=skip"])?,
+        "Imported 0.72600000 XEL. Addresses: 120.",
+    )?;
+    ensure_contains(&import_error(node, file, &["--pending=import"])?, "--undo")?;
+    ensure_contains(&import(node, file, &["--undo"])?, "Took back 0.72600000 XEL")?;
     ensure!(balances(node).await? == 0);
     import(node, file, &["--pending=import"])?;
     ensure!(balances(node).await? == 72_606_000);
     ensure!(pool.stop_node().await);
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
 async fn balances(node: &NodeProcess) -> Result<u128> {
@@ -145,7 +151,7 @@ async fn balances(node: &NodeProcess) -> Result<u128> {
 }
 
 /// Generates CSV rows with balances of 1 to `count` atomic units, for addresses unique to `batch`.
-fn generated(batch: u8, count: usize) -> String {
+fn generate_csv(batch: u8, count: usize) -> String {
     let keys = (0_u64..).map(|number| {
         let mut key: [u8; 32] =
             Sha256::digest([&[batch], &number.to_be_bytes()[..]].concat()).into();
@@ -173,19 +179,19 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
         ..ClusterOptions::default()
     })
     .await?;
-    pool.member(1)?.process.tell(&["payout", "pause"], &[])?;
+    pool.member(1)?.process.run_cli(&["payout", "pause"], &[])?;
     let (mut expected, mut miners) = (0, 0);
     // The command continues if it was sent to a follower, and must be repeated if it was sent to
     // the leader.
     for (batch, is_through_leader) in [(0, false), (1, true)] {
-        let file = save(pool.root(), "rows.csv", &generated(batch, rows))?;
+        let file = save(pool.root(), "rows.csv", &generate_csv(batch, rows))?;
         let leader = pool.member(pool.leader().await?)?;
         let follower = pool.member(leader.id % 3 + 1)?;
         let through = if is_through_leader { &leader } else { &follower };
         let config = through.process.config_file().display().to_string();
-        let words = ["import", &config, &file, "--force", REASON[0], REASON[1]].map(str::to_owned);
-        let began = Instant::now();
-        let command = tokio::task::spawn_blocking(move || run(&words));
+        let args = ["import", &config, &file, "--force", REASON[0], REASON[1]].map(str::to_owned);
+        let started = Instant::now();
+        let command = tokio::task::spawn_blocking(move || run(&args));
         let seen = wait::until("the import has begun", 10 * DEADLINE, || async {
             let now = balances(&follower.process).await?;
             Ok((now > expected).then_some(now))
@@ -200,18 +206,18 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
         if is_through_leader {
             import(&follower.process, &file, &["--force"])?;
         }
-        println!("{rows} rows, through the leader: {is_through_leader}: {:?}", began.elapsed());
+        println!("{rows} rows, through the leader: {is_through_leader}: {:?}", started.elapsed());
         leader.process.start(&[]).await?;
         // Catching up takes as long as the import, and verifying meanwhile would slow it down.
         wait::until("the node has caught up", 10 * DEADLINE, || async {
             Ok((balances(&leader.process).await? >= expected).then_some(()))
         })
         .await?;
-        pool.wait_same_books().await?;
+        pool.wait_for_same_ledger().await?;
         ensure!(balances(&leader.process).await? == expected);
         ensure!(leader.process.api("/api/v1/pool").await?["totals"]["miners"] == miners);
     }
-    pool.member(1)?.process.verify_books()
+    pool.member(1)?.process.verify_ledger()
 }
 
 /// Miningcore's columns and types, with a second coin, a solo pool and a threshold without a balance.
@@ -226,7 +232,7 @@ const MININGCORE: &str = "
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
-    let (pool, paid) = after_another_pool().await?;
+    let (pool, paid) = start_with_used_wallet().await?;
     let directory = tempfile::tempdir()?;
     let directory = directory.path();
     let _server = postgres(directory).await?;
@@ -245,11 +251,11 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
     shell(blocks.find(|it| it.starts_with("psql")).context("the command")?)?;
 
     let file = directory.join("balances.csv").display().to_string();
-    pool.node.tell(&["payout", "pause"], &[])?;
+    pool.node.run_cli(&["payout", "pause"], &[])?;
     let printed = import(&pool.node, &file, &[])?;
-    holds(&printed, "Imported 0.62500000 XEL. Addresses: 3.")?;
-    let terms = pool.node.tell_json(&["miner", "show"], &[MINERS[1]])?;
-    holds(&terms.to_string(), "\"700000000\"")
+    ensure_contains(&printed, "Imported 0.62500000 XEL. Addresses: 3.")?;
+    let settings = pool.node.run_cli_json(&["miner", "show"], &[MINERS[1]])?;
+    ensure_contains(&settings.to_string(), "\"700000000\"")
 }
 
 /// Starts a PostgreSQL server that listens only on a Unix socket in `directory`.

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::tell;
+use raftpool_tests::command::run_cli;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::wait;
@@ -42,21 +42,21 @@ fn values<'t>(text: &'t str, prefix: &str) -> Vec<&'t str> {
 }
 
 /// Returns the identifiers in `text`, made of lower-case letters and `_`, that start with `prefix`.
-fn words(text: &str, prefix: &str) -> BTreeSet<String> {
-    let words = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
-    let named = words.filter(|word| word.starts_with(prefix));
+fn identifiers(text: &str, prefix: &str) -> BTreeSet<String> {
+    let identifiers = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
+    let named = identifiers.filter(|word| word.starts_with(prefix));
     named.map(str::to_owned).collect()
 }
 
 #[test]
-fn every_alert_fires_in_its_situation_and_none_in_a_pool_that_is_well() -> Result<()> {
+fn every_alert_fires_on_its_condition_and_none_when_healthy() -> Result<()> {
     let output = Command::new("promtool")
         .args(["test", "rules", "raftpool.rules.test.yml"])
         .current_dir(ops().join("prometheus"))
         .output()
         .context("run promtool; `make test-tools` installs it (Debian's package prometheus)")?;
-    let said = String::from_utf8_lossy(&output.stdout);
-    ensure!(output.status.success(), "{said}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success(), "{printed}");
     let tests = std::fs::read_to_string(ops().join("prometheus/raftpool.rules.test.yml"))?;
     let rules = rules()?;
     let tested: BTreeSet<_> = values(&tests, "- alertname: ").into_iter().collect();
@@ -66,7 +66,7 @@ fn every_alert_fires_in_its_situation_and_none_in_a_pool_that_is_well() -> Resul
 }
 
 #[test]
-fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
+fn alerts_and_runbooks_match_one_to_one() -> Result<()> {
     let rules = rules()?;
     let alerts: BTreeSet<_> = values(&rules, "- alert: ").into_iter().map(str::to_owned).collect();
     ensure!(alerts.len() > 20, "{alerts:?}");
@@ -95,7 +95,7 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
 
 /// A command is `raftpool` and the words that follow it, up to the first option or file.
 #[test]
-fn every_command_in_a_page_exists() -> Result<()> {
+fn every_command_in_a_runbook_exists() -> Result<()> {
     let mut tried = 0;
     let runbooks = [pages_in("runbooks")?, pages_in("runbooks/recovery")?].concat();
     let others = vec![ops().join("../README.md"), ops().join("../docs/setup/first-cluster.md")];
@@ -107,12 +107,12 @@ fn every_command_in_a_page_exists() -> Result<()> {
             let Some(rest) = quoted.strip_prefix("raftpool ") else {
                 continue;
             };
-            let is_verb = |word: &&str| {
+            let is_subcommand = |word: &&str| {
                 word.chars().all(|c| c.is_ascii_lowercase() || c == '-') && !word.starts_with('-')
             };
-            let mut command: Vec<&str> = rest.split(' ').take_while(is_verb).collect();
+            let mut command: Vec<&str> = rest.split(' ').take_while(is_subcommand).collect();
             command.push("--help");
-            tell(&command).with_context(|| format!("`{quoted}`"))?;
+            run_cli(&command).with_context(|| format!("`{quoted}`"))?;
             tried += 1;
         }
     }
@@ -123,16 +123,16 @@ fn every_command_in_a_page_exists() -> Result<()> {
 /// Returns the panel expressions of all dashboards, with `$node` substituted.
 fn panel_expressions() -> Result<Vec<String>> {
     let mut expressions = Vec::new();
-    for board in std::fs::read_dir(ops().join("grafana"))? {
-        let path = board?.path();
+    for dashboard in std::fs::read_dir(ops().join("grafana"))? {
+        let path = dashboard?.path();
         let text = std::fs::read_to_string(&path)?;
-        let board: Value =
+        let dashboard: Value =
             serde_json::from_str(&text).with_context(|| format!("read {}", path.display()))?;
-        let panels = board["panels"].as_array().context("no panels")?;
+        let panels = dashboard["panels"].as_array().context("no panels")?;
         let targets =
             panels.iter().flat_map(|panel| panel["targets"].as_array().into_iter().flatten());
-        let asked = targets.map(|target| target["expr"].as_str().context("no expression"));
-        for expression in asked {
+        let queried = targets.map(|target| target["expr"].as_str().context("no expression"));
+        for expression in queried {
             expressions.push(expression?.replace("$node", "node-1:9100"));
         }
     }
@@ -142,7 +142,7 @@ fn panel_expressions() -> Result<Vec<String>> {
 
 /// Wraps each expression in a recording rule, which promtool parses as Prometheus does.
 #[test]
-fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
+fn every_panel_expression_is_valid_promql() -> Result<()> {
     let rule =
         |(number, expression)| json!({"record": format!("panel:{number}"), "expr": expression});
     let rules: Vec<_> = panel_expressions()?.into_iter().enumerate().map(rule).collect();
@@ -156,22 +156,22 @@ fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
         .arg(&path)
         .output()
         .context("run promtool; `make test-tools` installs it (Debian's package prometheus)")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{printed}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result<()> {
+async fn rules_and_dashboards_use_only_exported_metrics() -> Result<()> {
     let (rules, panels) = (rules()?, panel_expressions()?);
     let expressions = values(&rules, "expr: ").into_iter();
-    let asked: BTreeSet<String> = expressions
+    let queried: BTreeSet<String> = expressions
         .chain(panels.iter().map(String::as_str))
-        .flat_map(|expression| words(expression, "raftpool_"))
+        .flat_map(|expression| identifiers(expression, "raftpool_"))
         // This pool has no Monero; the tests of `node/monero/mining` check that metric.
         .filter(|name| name != "raftpool_monero_jobs_stopped")
         .collect();
-    ensure!(asked.len() > 40, "only {asked:?}");
+    ensure!(queried.len() > 40, "only {queried:?}");
 
     // Low limits, so that a snapshot is taken early.
     let options = ClusterOptions {
@@ -183,19 +183,19 @@ async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result
     let pool = ClusterPool::start(options).await?;
     let member = pool.member(1)?;
     let process = &member.process;
-    process.apply("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
+    process.apply_settings("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
     let stratum = process.stratum().context("no listener")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await?;
     for nonce in 1..=6 {
         miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
     }
     // Send one API request, so that the request metrics appear.
     process.api("/api/v1/pool").await?;
-    let asked = &asked;
+    let queried = &queried;
     wait::until("every metric is there", DEADLINE, || async move {
-        let exported = words(&process.metrics().await?, "raftpool_");
-        let missing: Vec<_> = asked.difference(&exported).collect();
+        let exported = identifiers(&process.metrics().await?, "raftpool_");
+        let missing: Vec<_> = queried.difference(&exported).collect();
         ensure!(missing.is_empty(), "missing: {missing:?}");
         Ok(Some(()))
     })

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
-use raftpool_tests::story::{
-    atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
 use serde_json::{Value, json};
@@ -36,21 +36,21 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    let status = node.tell(&["payout", "status"], &[])?;
+    let status = node.run_cli(&["payout", "status"], &[])?;
     ensure!(status.starts_with("payouts   running\n"), "{status}");
 
     let reason = "the wallet moves to another machine";
-    node.tell(&["payout", "pause"], &["--reason", reason])?;
+    node.run_cli(&["payout", "pause"], &["--reason", reason])?;
     let hash = find_block(&pool).await?;
     mine_until(&pool, "the block settles", &format!("/api/v1/blocks/{hash}"), |block| {
         (block["status"] == json!("settled")).then_some(())
     })
     .await?;
     // Confirm that the payout service has seen the payable balance and is blocked by the pause.
-    mine_until(&pool, "payouts wait", "/api/v1/pool", |answer| {
-        let threshold = atomic(&answer["settings"]["payout_threshold_atomic"])?;
-        let is_payable = atomic(&answer["accounts"]["balances_atomic"])? >= threshold;
-        let status = answer["node"]["payout_status"].as_str()?;
+    mine_until(&pool, "payouts wait", "/api/v1/pool", |response| {
+        let threshold = atomic(&response["settings"]["payout_threshold_atomic"])?;
+        let is_payable = atomic(&response["accounts"]["balances_atomic"])? >= threshold;
+        let status = response["node"]["payout_status"].as_str()?;
         (is_payable && status.contains(reason)).then_some(())
     })
     .await?;
@@ -58,14 +58,14 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     let payouts = pool.api("/api/v1/payouts").await?;
     ensure!(payouts["items"] == json!([]), "paid though paused: {payouts}");
 
-    let status = node.tell_json(&["payout", "status"], &[])?;
+    let status = node.run_cli_json(&["payout", "status"], &[])?;
     ensure!(status["payouts_paused_reason"] == json!(reason), "{status}");
     ensure!(status["changes"][0]["author"] == json!("otto"), "{status}");
-    let status = node.tell(&["payout", "status"], &[])?;
-    holds(&status, &format!("payouts   paused: {reason}\n"))?;
+    let status = node.run_cli(&["payout", "status"], &[])?;
+    ensure_contains(&status, &format!("payouts   paused: {reason}\n"))?;
 
-    node.tell(&["payout", "resume"], &[])?;
-    mine_until_quiet(&pool).await?;
+    node.run_cli(&["payout", "resume"], &[])?;
+    mine_until_paid(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 1, "one payout was due");
     let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
     ensure!(atomic(&miner["paid_atomic"]) > Some(0), "{miner}");
@@ -73,35 +73,34 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_signed_payout_is_not_released_and_is_shown_with_its_transaction() -> Result<()> {
+async fn signed_payout_cannot_be_cancelled_and_shows_its_transaction() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    let nothing = node.refusal(&["payout", "cancel"], &[])?;
-    holds(&nothing, "no payout is open")?;
+    let nothing = node.cli_error(&["payout", "cancel"], &[])?;
+    ensure_contains(&nothing, "no payout is open")?;
 
     pool.control("stall_execution", json!({"on": true})).await?;
     find_block(&pool).await?;
-    mine_until(&pool, "a payout is signed", "/api/v1/pool", |answer| {
-        (answer["payouts"]["open"]["status"] == json!("signed")).then_some(())
+    mine_until(&pool, "a payout is signed", "/api/v1/pool", |response| {
+        (response["payouts"]["open"]["status"] == json!("signed")).then_some(())
     })
     .await?;
-    let refused = node.refusal(&["payout", "cancel"], &["--reason", "a try"])?;
-    holds(&refused, "payout 1 has a signed transaction that may have been sent")?;
-    let status = node.tell_json(&["payout", "status"], &[])?;
+    let rejection = node.cli_error(&["payout", "cancel"], &["--reason", "a try"])?;
+    ensure_contains(&rejection, "payout 1 has a signed transaction that may have been sent")?;
+    let status = node.run_cli_json(&["payout", "status"], &[])?;
     let tx_hash = status["open_payout"]["variants"][0]["tx_hash"].as_str();
-    let text = node.tell(&["payout", "status"], &[])?;
-    holds(&text, tx_hash.context("no transaction")?)?;
+    let text = node.run_cli(&["payout", "status"], &[])?;
+    ensure_contains(&text, tx_hash.context("no transaction")?)?;
 
     pool.control("stall_execution", json!({"on": false})).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     audit_payouts(&pool).await?;
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_block_nobody_recorded_is_shown_until_it_is_acknowledged_and_never_booked() -> Result<()>
-{
+async fn stray_block_is_reported_until_acknowledged_and_never_credited() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     let settings = pool.api("/api/v1/pool").await?["settings"].clone();
@@ -116,59 +115,59 @@ async fn a_block_nobody_recorded_is_shown_until_it_is_acknowledged_and_never_boo
         .await?;
     ensure!(fees["items"][0]["blocks"] == json!(120), "{fees}");
     ensure!(fees["items"][0]["first_topoheight"] == json!(0), "{fees}");
-    let status = node.tell(&["payout", "status"], &[])?;
-    holds(&status, "\nstrays    1 unacknowledged stray block:")?;
-    let strays = node.tell_json(&["block", "list-stray"], &[])?;
+    let status = node.run_cli(&["payout", "status"], &[])?;
+    ensure_contains(&status, "\nstrays    1 unacknowledged stray block:")?;
+    let strays = node.run_cli_json(&["block", "list-stray"], &[])?;
     let stray = &strays["blocks"][0];
     ensure!(stray["topoheight"] == json!(1), "{strays}");
     ensure!(atomic(&stray["amount_atomic"]) > Some(0), "{strays}");
-    let is_alarmed = |answer: &Value| {
-        let alarms = answer["node"]["payout_alarms"].to_string();
+    let is_alarmed = |response: &Value| {
+        let alarms = response["node"]["payout_alarms"].to_string();
         alarms.contains("stray_blocks").then_some(())
     };
     pool.api_until("the alarm stands", "/api/v1/pool", is_alarmed).await?;
 
     let hash = stray["hash"].as_str().context("no hash")?;
     let command = ["block", "acknowledge"];
-    let wrong = node.refusal(&command, &[&"ab".repeat(32), "--reason", "a try"])?;
-    holds(&wrong, "no stray block abab")?;
-    node.tell(&command, &[hash, "--reason", "of the old pool"])?;
-    let text = node.tell(&["block", "list-stray"], &[])?;
-    holds(&text, "acknowledged by otto")?;
-    holds(&text, "of the old pool")?;
-    pool.api_until("the alarm is over", "/api/v1/pool", |answer| {
-        is_alarmed(answer).is_none().then_some(())
+    let wrong = node.cli_error(&command, &[&"ab".repeat(32), "--reason", "a try"])?;
+    ensure_contains(&wrong, "no stray block abab")?;
+    node.run_cli(&command, &[hash, "--reason", "of the old pool"])?;
+    let text = node.run_cli(&["block", "list-stray"], &[])?;
+    ensure_contains(&text, "acknowledged by otto")?;
+    ensure_contains(&text, "of the old pool")?;
+    pool.api_until("the alarm is over", "/api/v1/pool", |response| {
+        is_alarmed(response).is_none().then_some(())
     })
     .await?;
-    let books = pool.api("/api/v1/pool").await?;
-    ensure!(books["accounts"]["income_atomic"] == json!("0"), "{books}");
+    let summary = pool.api("/api/v1/pool").await?;
+    ensure!(summary["accounts"]["income_atomic"] == json!("0"), "{summary}");
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<()> {
+async fn fee_change_is_shown_and_applies_from_the_next_block() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    let unchanged = node.tell(&["pool", "apply"], &[])?;
-    holds(&unchanged, "nothing to change")?;
+    let unchanged = node.run_cli(&["pool", "apply"], &[])?;
+    ensure_contains(&unchanged, "nothing to change")?;
     let before = find_block(&pool).await?;
 
     let original = std::fs::read_to_string(pool.config_file())?;
     let write = |text: String| std::fs::write(pool.config_file(), text);
     write(original.replace("pplns_fee_bps = 100", "pplns_fee_bps = 300"))?;
-    let unasked = node.refusal(&["pool", "apply"], &[])?;
-    holds(&unasked, "pass --yes")?;
+    let unconfirmed = node.cli_error(&["pool", "apply"], &[])?;
+    ensure_contains(&unconfirmed, "pass --yes")?;
     ensure!(fee_bps(&pool).await? == json!(100), "changed without asking");
 
-    let told = node.tell(&["pool", "apply"], &["--yes", "--reason", "a new wallet costs"])?;
+    let output = node.run_cli(&["pool", "apply"], &["--yes", "--reason", "a new wallet costs"])?;
     let difference = "- settings.pplns_fee_bps = 100\n+ settings.pplns_fee_bps = 300\n";
-    ensure!(told.starts_with(difference), "{told}");
+    ensure!(output.starts_with(difference), "{output}");
     ensure!(fee_bps(&pool).await? == json!(300), "not changed");
-    let shown = node.tell(&["pool", "show"], &[])?;
-    holds(&shown, "\nsettings.pplns_fee_bps = 300\n")?;
-    let status = node.tell_json(&["payout", "status"], &[])?;
+    let shown = node.run_cli(&["pool", "show"], &[])?;
+    ensure_contains(&shown, "\nsettings.pplns_fee_bps = 300\n")?;
+    let status = node.run_cli_json(&["payout", "status"], &[])?;
     ensure!(status["changes"][0]["reason"] == json!("a new wallet costs"), "{status}");
 
     let after = find_block(&pool).await?;
@@ -185,12 +184,12 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
     // Changes to immutable settings are rejected, and the applied settings stay in effect.
     let applied = std::fs::read_to_string(pool.config_file())?;
     write(applied.replace(&pool.network.addresses.pool_address, MINERS[1]))?;
-    let refused = node.refusal(&["pool", "apply"], &["--yes"])?;
-    holds(&refused, "cannot be changed to")?;
+    let rejection = node.cli_error(&["pool", "apply"], &["--yes"])?;
+    ensure_contains(&rejection, "cannot be changed to")?;
     write(applied)?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()?;
+    pool.verify_ledger()?;
     pool.start_node(&[]).await?;
     ensure!(fee_bps(&pool).await? == json!(300), "forgotten");
     ensure!(!pool.node_log().contains("[settings] differs"), "a warning about nothing");
@@ -198,7 +197,7 @@ async fn an_applied_fee_is_shown_and_holds_for_the_next_found_block() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn commands_to_a_node_that_does_not_run_say_so() -> Result<()> {
+async fn commands_report_that_the_node_is_not_running() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     ensure!(socket.exists(), "no socket while the node runs");
@@ -213,13 +212,13 @@ async fn commands_to_a_node_that_does_not_run_say_so() -> Result<()> {
 
     // The next start replaces the stale socket.
     pool.start_node(&[]).await?;
-    pool.node.tell(&["payout", "status"], &[])?;
+    pool.node.run_cli(&["payout", "status"], &[])?;
     Ok(())
 }
 
 fn check_not_running(pool: &Pool) -> Result<()> {
     for command in COMMANDS {
-        let error = pool.node.refusal(command, &[])?;
+        let error = pool.node.cli_error(command, &[])?;
         ensure!(
             error.contains("the node is not running: nothing is listening on")
                 && error.contains("start it with `raftpool run"),
@@ -235,16 +234,16 @@ async fn fee_bps(pool: &Pool) -> Result<Value> {
 }
 
 /// Returns the ctime (seconds and nanoseconds) and owner of every path under `folders`.
-fn below(folders: &[&Path]) -> Result<BTreeMap<PathBuf, (i64, i64, u32)>> {
+fn file_metadata(folders: &[&Path]) -> Result<BTreeMap<PathBuf, (i64, i64, u32)>> {
     let mut found = BTreeMap::new();
-    let mut open: Vec<PathBuf> = folders.iter().map(|path| path.to_path_buf()).collect();
-    while let Some(path) = open.pop() {
-        let about = fs::symlink_metadata(&path)?;
-        if about.is_dir() {
+    let mut pending: Vec<PathBuf> = folders.iter().map(|path| path.to_path_buf()).collect();
+    while let Some(path) = pending.pop() {
+        let metadata = fs::symlink_metadata(&path)?;
+        if metadata.is_dir() {
             let entries: Result<Vec<_>, _> = fs::read_dir(&path)?.collect();
-            open.extend(entries?.into_iter().map(|entry| entry.path()));
+            pending.extend(entries?.into_iter().map(|entry| entry.path()));
         }
-        found.insert(path, (about.ctime(), about.ctime_nsec(), about.uid()));
+        found.insert(path, (metadata.ctime(), metadata.ctime_nsec(), metadata.uid()));
     }
     Ok(found)
 }
@@ -261,24 +260,24 @@ async fn stopped_pool() -> Result<(Pool, PathBuf, PathBuf)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn looking_at_the_books_of_a_stopped_node_changes_no_file() -> Result<()> {
+async fn reading_a_stopped_nodes_ledger_modifies_no_file() -> Result<()> {
     let (pool, data, _) = stopped_pool().await?;
-    let before = below(&[&data])?;
-    let books = pool.node.tell(&["ledger", "verify"], &[])?;
-    holds(&books, "every invariant holds")?;
+    let before = file_metadata(&[&data])?;
+    let summary = pool.node.run_cli(&["ledger", "verify"], &[])?;
+    ensure_contains(&summary, "every invariant holds")?;
     let export = pool.directory().join("books.jsonl").display().to_string();
-    pool.node.tell(&["ledger", "export"], &["--output", &export])?;
-    ensure!(below(&[&data])? == before, "{:?}", below(&[&data])?);
+    pool.node.run_cli(&["ledger", "export"], &["--output", &export])?;
+    ensure!(file_metadata(&[&data])? == before, "{:?}", file_metadata(&[&data])?);
     Ok(())
 }
 
 /// A non-root user ID, which need not have a name.
-const SOMEBODY: u32 = 54_321;
+const UNPRIVILEGED_UID: u32 = 54_321;
 
 /// Runs a command that drops privileges to [`UNPRIVILEGED_UID`], and returns its output. A
 /// development build may link libraries under root's home directory, so that user gets a readable
 /// copy of them.
-fn run_for_somebody(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<String> {
+fn run_for_unprivileged_user(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<String> {
     let libraries = pool.directory().join("libraries");
     if let Some(source) = option_env!("ROCKSDB_LIB_DIR")
         && !libraries.exists()
@@ -300,45 +299,45 @@ fn run_for_somebody(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result
 
 /// Requires root, the only user that can create files for another user.
 #[tokio::test(flavor = "multi_thread")]
-async fn root_writes_books_as_the_user_whose_they_are() -> Result<()> {
+async fn root_writes_files_as_the_data_directory_owner() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
         return raftpool_tests::environment::skip("it requires root");
     }
     let (pool, data, backups) = stopped_pool().await?;
     fs::set_permissions(pool.directory(), fs::Permissions::from_mode(0o755))?;
-    for path in below(&[&data, &backups])?.keys() {
-        chown(path, Some(SOMEBODY), Some(SOMEBODY))?;
+    for path in file_metadata(&[&data, &backups])?.keys() {
+        chown(path, Some(UNPRIVILEGED_UID), Some(UNPRIVILEGED_UID))?;
     }
-    let refused = pool.node.start_in_vain().await?;
-    holds(&refused, &format!("is owned by #{SOMEBODY}: run this command as"))?;
-    let made = run_for_somebody(&pool, ["backup", "create"], &[])?;
-    let name = made.split(':').next().context("no name")?;
+    let rejection = pool.node.start_expecting_failure().await?;
+    ensure_contains(&rejection, &format!("is owned by #{UNPRIVILEGED_UID}: run this command as"))?;
+    let created = run_for_unprivileged_user(&pool, ["backup", "create"], &[])?;
+    let name = created.split(':').next().context("no name")?;
 
     let restored = pool.directory().join("restored");
     fs::create_dir(&restored)?;
-    chown(&restored, Some(SOMEBODY), Some(SOMEBODY))?;
+    chown(&restored, Some(UNPRIVILEGED_UID), Some(UNPRIVILEGED_UID))?;
     let text = fs::read_to_string(pool.config_file())?;
     let text =
         text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored/data\"");
     fs::write(pool.config_file(), text)?;
-    run_for_somebody(&pool, ["backup", "restore"], &[name])?;
-    let found = below(&[&data, &backups, &restored])?;
+    run_for_unprivileged_user(&pool, ["backup", "restore"], &[name])?;
+    let found = file_metadata(&[&data, &backups, &restored])?;
     ensure!(found.len() > 30, "too little: {found:?}");
-    let foreign = found.iter().find(|(_, about)| about.2 != SOMEBODY);
+    let foreign = found.iter().find(|(_, metadata)| metadata.2 != UNPRIVILEGED_UID);
     ensure!(foreign.is_none(), "{foreign:?}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_export_that_fails_leaves_the_old_one_as_it_was() -> Result<()> {
+async fn failed_export_leaves_the_existing_file_unchanged() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let export = pool.directory().join("books.csv");
     fs::write(&export, "the old books")?;
     let file = export.display().to_string();
     let options = ["--output", &file, "--miner", "WRONG"];
-    pool.node.refusal(&["ledger", "export"], &options)?;
+    pool.node.cli_error(&["ledger", "export"], &options)?;
     fs::rename(pool.directory().join("data"), pool.directory().join("away"))?;
-    pool.node.refusal(&["ledger", "export"], &["--output", &file])?;
+    pool.node.cli_error(&["ledger", "export"], &["--output", &file])?;
     ensure!(fs::read_to_string(&export)? == "the old books");
     Ok(())
 }
@@ -348,27 +347,27 @@ async fn an_export_never_replaces_the_configuration() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let before = fs::read(pool.config_file())?;
     let file = pool.config_file().display().to_string();
-    pool.node.refusal(&["ledger", "export"], &["--output", &file])?;
+    pool.node.cli_error(&["ledger", "export"], &["--output", &file])?;
     ensure!(fs::read(pool.config_file())? == before);
     Ok(())
 }
 
 /// Returns a Latin-1 name that is not valid UTF-8.
-fn gruesse() -> OsString {
+fn non_utf8_name() -> OsString {
     OsString::from_vec(b"Gr\xfc\xdfe".to_vec())
 }
 
-fn succeeds(output: &Output) -> Result<()> {
-    let complaint = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{}: {complaint}", output.status);
-    ensure!(!complaint.contains("panicked"), "{complaint}");
+fn ensure_success(output: &Output) -> Result<()> {
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{}: {stderr}", output.status);
+    ensure!(!stderr.contains("panicked"), "{stderr}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
+async fn non_utf8_paths_and_variables_are_tolerated() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
-    let folder = pool.directory().join(gruesse());
+    let folder = pool.directory().join(non_utf8_name());
     fs::create_dir(&folder)?;
     let text = fs::read_to_string(pool.config_file())?;
     fs::write(folder.join("pool.toml"), text)?;
@@ -378,7 +377,7 @@ async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
         .arg("--exit-on-stdin-close")
         .current_dir(&folder)
         .env("PWD", &folder)
-        .env("NOTE", gruesse())
+        .env("NOTE", non_utf8_name())
         .stdin(Stdio::piped())
         .spawn()?;
     let listens = wait::until("the node listens", DEADLINE, || async {
@@ -388,29 +387,32 @@ async fn folders_and_variables_that_are_no_text_do_not_matter() -> Result<()> {
     drop(node.stdin.take());
     ensure!(node.wait()?.success(), "the node ended badly");
     listened?;
-    for words in
+    for args in
         [["config", "check"], ["ledger", "verify"], ["backup", "create"], ["backup", "list"]]
     {
-        let output =
-            Command::new(executable()?).args(words).arg(&config).env("NOTE", gruesse()).output()?;
-        succeeds(&output).with_context(|| format!("{words:?}"))?;
+        let output = Command::new(executable()?)
+            .args(args)
+            .arg(&config)
+            .env("NOTE", non_utf8_name())
+            .output()?;
+        ensure_success(&output).with_context(|| format!("{args:?}"))?;
     }
-    let refused = Command::new(executable()?)
+    let rejection = Command::new(executable()?)
         .args(["config", "check"])
         .arg(&config)
-        .env("RAFTPOOL__PUBLIC__REGION", gruesse())
+        .env("RAFTPOOL__PUBLIC__REGION", non_utf8_name())
         .output()?;
-    let complaint = String::from_utf8_lossy(&refused.stderr);
-    holds(&complaint, "RAFTPOOL__PUBLIC__REGION: the value is not")
+    let stderr = String::from_utf8_lossy(&rejection.stderr);
+    ensure_contains(&stderr, "RAFTPOOL__PUBLIC__REGION: the value is not")
 }
 
 /// Runs a command whose stdout is a closed pipe.
-fn run_unread(words: &[&str]) -> Result<Output> {
+fn run_with_closed_stdout(args: &[&str]) -> Result<Output> {
     // Closed before the command starts, so that its first write fails.
     let (reader, writer) = std::io::pipe()?;
     drop(reader);
     let child = Command::new(executable()?)
-        .args(words)
+        .args(args)
         .stdin(Stdio::null())
         .stdout(writer)
         .stderr(Stdio::piped())
@@ -419,10 +421,10 @@ fn run_unread(words: &[&str]) -> Result<Output> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pipe_that_nobody_reads_any_more_is_an_end_and_no_accident() -> Result<()> {
+async fn closed_stdout_pipe_causes_a_clean_exit() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let config = pool.config_file().display().to_string();
-    for words in [
+    for args in [
         vec!["config", "reference"],
         vec!["config", "example"],
         vec!["config", "check", &config],
@@ -436,13 +438,13 @@ async fn a_pipe_that_nobody_reads_any_more_is_an_end_and_no_accident() -> Result
         // This command would otherwise run indefinitely.
         vec!["devnet", "--daemon-port=0", "--wallet-port=0", "--control-port=0"],
     ] {
-        succeeds(&run_unread(&words)?).with_context(|| format!("{words:?}"))?;
+        ensure_success(&run_with_closed_stdout(&args)?).with_context(|| format!("{args:?}"))?;
     }
     // A full disk, in contrast, is an error.
     let full = fs::OpenOptions::new().write(true).open("/dev/full")?;
     let output = Command::new(executable()?).args(["config", "reference"]).stdout(full).output()?;
     ensure!(output.status.code() == Some(1), "{output:?}");
-    let complaint = String::from_utf8(output.stderr)?;
-    holds(&complaint, "write to standard output: No space left")?;
-    succeeds(&run(&["config", "reference"])?)
+    let stderr = String::from_utf8(output.stderr)?;
+    ensure_contains(&stderr, "write to standard output: No space left")?;
+    ensure_success(&run(&["config", "reference"])?)
 }

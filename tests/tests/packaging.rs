@@ -28,10 +28,10 @@ fn everything_that_operators_install_is_valid() -> Result<()> {
         .stdin(Stdio::null())
         .output()
         .context("run ops/validate.sh")?;
-    let (said, complained) =
+    let (stdout, stderr) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    ensure!(output.status.success(), "{said}{complained}");
-    println!("{said}");
+    ensure!(output.status.success(), "{stdout}{stderr}");
+    println!("{stdout}");
     Ok(())
 }
 
@@ -77,10 +77,10 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
 
 /// The shipped binary is next to the test binary. `make build` builds it.
 #[test]
-fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
+fn shipped_binary_has_no_test_hooks() -> Result<()> {
     let tested = executable()?;
     let shipped = tested.with_file_name("raftpool");
-    let has_switches = |program: &Path| -> Result<bool> {
+    let has_test_hooks = |program: &Path| -> Result<bool> {
         let searched = Command::new("grep")
             .args(["--quiet", "--text", "RAFTPOOL_TEST_"])
             .arg(program)
@@ -89,8 +89,8 @@ fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
         let code = code.with_context(|| format!("no {}; `make build`", program.display()));
         Ok(code? == 0)
     };
-    ensure!(has_switches(&tested)?, "the tests run a program without them");
-    ensure!(!has_switches(&shipped)?, "{} has them", shipped.display());
+    ensure!(has_test_hooks(&tested)?, "the tests run a program without them");
+    ensure!(!has_test_hooks(&shipped)?, "{} has them", shipped.display());
     Ok(())
 }
 
@@ -102,20 +102,20 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     let [clone, out, script] =
         ["clone", "out", "build-script"].map(|name| directory.path().join(name));
     let repository = repository().canonicalize()?;
-    succeed(
+    run_checked(
         Command::new("git")
             .args(["clone", "--quiet", "--depth=1"])
             .arg(format!("file://{}", repository.display()))
             .arg(&clone),
     )?;
     std::fs::create_dir(&out)?;
-    succeed(
+    run_checked(
         Command::new("rustc")
             .args(["--edition=2024", "-o"])
             .arg(&script)
             .arg(clone.join("node/bin/build.rs")),
     )?;
-    succeed(
+    run_checked(
         Command::new(&script)
             .env("CARGO_MANIFEST_DIR", clone.join("node/bin"))
             .env("OUT_DIR", &out)
@@ -125,7 +125,7 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     )?;
     let page = std::fs::read_to_string(out.join("dashboard/index.html"))?;
     ensure!(page.contains("/assets/"), "{page}");
-    let changed = succeed(
+    let changed = run_checked(
         Command::new("git").args(["status", "--porcelain", "--ignored"]).current_dir(&clone),
     )?;
     ensure!(changed.is_empty(), "the clone was written to: {changed}");
@@ -133,11 +133,11 @@ fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
 }
 
 /// Runs a command that must succeed, and returns its stdout.
-fn succeed(command: &mut Command) -> Result<String> {
+fn run_checked(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("run {command:?}"))?;
-    let complained = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{command:?}: {complained}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{command:?}: {stderr}");
     Ok(String::from_utf8(output.stdout)?)
 }
 
@@ -158,7 +158,7 @@ impl Drop for Balancer {
 impl Balancer {
     /// Starts HAProxy, changing only the addresses and the connection limit in the configuration.
     fn start(directory: &Path, nodes: &[(SocketAddr, SocketAddr)]) -> Result<Self> {
-        let recipe = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
+        let template = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
         let (miners, statistics) = (free_address()?, free_address()?);
         let mut replacements = vec![
             ("maxconn 60000".to_owned(), "maxconn 100".to_owned()),
@@ -172,7 +172,7 @@ impl Balancer {
             let port = health.port();
             replacements.push((line, format!("server node-{number} {stratum} port {port}")));
         }
-        let mut text = recipe;
+        let mut text = template;
         for (from, to) in &replacements {
             ensure!(text.contains(from), "`{from}` is not in the recipe");
             text = text.replace(from, to);
@@ -194,7 +194,7 @@ impl Balancer {
     }
 
     /// Returns HAProxy's state for a node, such as `UP` or `DOWN`.
-    async fn state_of(&self, number: u64) -> Result<String> {
+    async fn node_state(&self, number: u64) -> Result<String> {
         let url = format!("http://{}/;csv", self.statistics);
         let table = reqwest::get(url).await?.text().await?;
         let prefix = format!("nodes,node-{number},");
@@ -203,10 +203,10 @@ impl Balancer {
         state.map(str::to_owned).context("no such node")
     }
 
-    async fn wait_for(&self, number: u64, wanted: &str) -> Result<()> {
+    async fn wait_for(&self, number: u64, expected: &str) -> Result<()> {
         wait::until("HAProxy sees the node's state", DEADLINE, || async move {
-            let state = self.state_of(number).await?;
-            ensure!(state == wanted, "node {number} is {state}, not {wanted}");
+            let state = self.node_state(number).await?;
+            ensure!(state == expected, "node {number} is {state}, not {expected}");
             Ok(Some(()))
         })
         .await
@@ -230,7 +230,7 @@ async fn add_listener(process: &NodeProcess) -> Result<()> {
 }
 
 /// Returns the addresses of a node's proxied stratum listener and its health listener.
-async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
+async fn listener_addresses(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     wait::until("the node listens for balancers", DEADLINE, || async {
         let addresses = process.addresses().context("not running")?;
         // A node that fails HAProxy's first check gets fewer miners during its slow start.
@@ -259,13 +259,13 @@ async fn credited(process: &NodeProcess) -> Result<u64> {
 }
 
 /// Connects six miners with one accepted share each, and checks that every node has some of them.
-async fn spread(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedMiner>> {
+async fn connect_miners(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedMiner>> {
     let mut miners = Vec::new();
     for number in 0..6 {
         let mut miner = balancer.connect(&format!("rig{number}")).await?;
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        miner.read_responses().await?;
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         miners.push(miner);
     }
     for member in pool.members() {
@@ -278,8 +278,7 @@ async fn spread(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedM
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledged_is_lost()
--> Result<()> {
+async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         is_plain: true,
         // A stalled process must not cause an election.
@@ -292,33 +291,34 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
         add_listener(&member.process).await?;
     }
     for member in pool.members() {
-        nodes.push(ports_of(&member.process).await?);
+        nodes.push(listener_addresses(&member.process).await?);
     }
     let balancer = Balancer::start(pool.root(), &nodes)?;
     for number in 1..=3 {
         balancer.wait_for(number, "UP").await?;
     }
 
-    let miners = spread(&pool, &balancer).await?;
+    let miners = connect_miners(&pool, &balancer).await?;
     let leader = pool.leader().await?;
     pool.member(leader)?.process.kill().await;
     let mut acknowledged = 6;
     let mut moved = 0;
     for (number, mut miner) in miners.into_iter().enumerate() {
         // The killed node's miners are disconnected, and reconnect to the same address.
-        let lives = miner.submit_fresh(1).await.is_ok() && miner.read_answers().await.is_ok();
-        if !lives {
+        let is_connected =
+            miner.submit_fresh(1).await.is_ok() && miner.read_responses().await.is_ok();
+        if !is_connected {
             moved += 1;
             miner = wait::until("a miner is back", DEADLINE, || async {
                 Ok(Some(balancer.connect(&format!("rig{number}")).await?))
             })
             .await?;
             miner.submit_fresh(1).await?;
-            miner.read_answers().await?;
+            miner.read_responses().await?;
         }
         // For a miner that stayed connected, the first share is already counted.
-        acknowledged += miner.accepted - u64::from(lives);
-        ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+        acknowledged += miner.accepted - u64::from(is_connected);
+        ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     }
     ensure!((1..=3).contains(&moved), "{moved} of 6 miners were on the node");
     balancer.wait_for(leader, "DOWN").await?;

@@ -7,16 +7,16 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::PayoutPoint;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool};
-use raftpool_tests::story::{
-    audit_payouts, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// Returns the crash points that a block and its payout pass when nothing fails.
-fn passed_points() -> impl Iterator<Item = PayoutPoint> {
+fn happy_path_points() -> impl Iterator<Item = PayoutPoint> {
     PayoutPoint::ALL.iter().copied().filter(|point| {
         let others =
             ["release", "pause", "orphan", "reopen", "report", "sample", "distribute", "credit"];
@@ -25,31 +25,31 @@ fn passed_points() -> impl Iterator<Item = PayoutPoint> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn killed_before_and_after_each_step_it_is_paid_once() -> Result<()> {
+async fn payout_executes_once_despite_a_crash_around_each_step() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
-    for (round, point) in passed_points().enumerate() {
+    for (round, point) in happy_path_points().enumerate() {
         pool.stop_node().await;
         pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())]).await?;
         find_block(&pool).await.with_context(|| format!("{point}: find a block"))?;
         // The chain grows only from here on, so it cannot orphan the block or trigger the crash too
         // early.
-        let ended = wait::until("the node ends", DEADLINE, || async {
+        let exited = wait::until("the node ends", DEADLINE, || async {
             pool.control("produce_blocks", json!({"count": 1})).await?;
             Ok((!pool.node.is_running().await).then_some(()))
         });
-        ended.await.with_context(|| format!("the node passed no {point}"))?;
+        exited.await.with_context(|| format!("the node passed no {point}"))?;
         pool.start_node(&[]).await?;
-        mine_until_quiet(&pool).await.with_context(|| format!("after a crash at {point}"))?;
+        mine_until_paid(&pool).await.with_context(|| format!("after a crash at {point}"))?;
         let paid = audit_payouts(&pool).await.with_context(|| format!("crash at {point}"))?;
         ensure!(paid == round as u64 + 1, "{point}: {paid} payouts after {} rounds", round + 1);
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<()> {
+async fn payout_executes_once_despite_wallet_and_daemon_faults() -> Result<()> {
     let faults = [
         ("wallet", "build_transaction", "time_out_after_doing"),
         ("wallet", "build_transaction", "answer_lost_after_doing"),
@@ -71,25 +71,25 @@ async fn with_a_wallet_and_a_daemon_that_misbehave_it_is_paid_once() -> Result<(
         find_block(&pool).await?;
         // If injected earlier, the fault could hit the test's own request for the block.
         pool.control("fault", fault.clone()).await?;
-        mine_until_quiet(&pool).await.with_context(|| format!("with {fault}"))?;
+        mine_until_paid(&pool).await.with_context(|| format!("with {fault}"))?;
         let paid = audit_payouts(&pool).await.with_context(|| format!("with {fault}"))?;
         ensure!(paid == round as u64 + 1, "{fault}: {paid} payouts after {} rounds", round + 1);
-        let left = pool.network_state().await?["faults"].clone();
-        ensure!(left == json!([]), "the fault never struck: {left}");
+        let remaining = pool.network_state().await?["faults"].clone();
+        ensure!(remaining == json!([]), "the fault never struck: {remaining}");
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
+async fn payout_executes_once_despite_mempool_loss_and_rewind() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
 
     // The daemon drops the transaction after it was sent, so the stored bytes are resent.
     pool.control("stall_execution", json!({"on": true})).await?;
     find_block(&pool).await?;
-    raftpool_tests::story::mine_until(&pool, "a payout is sent", "/api/v1/pool", |answer| {
-        (answer["payouts"]["open"]["status"] == json!("signed")).then_some(())
+    raftpool_tests::scenario::mine_until(&pool, "a payout is sent", "/api/v1/pool", |response| {
+        (response["payouts"]["open"]["status"] == json!("signed")).then_some(())
     })
     .await?;
     wait::until("it is in the mempool", DEADLINE, || async {
@@ -98,7 +98,7 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
     .await?;
     pool.control("drop_mempool", json!({})).await?;
     pool.control("stall_execution", json!({"on": false})).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     audit_payouts(&pool).await?;
 
     // The transaction is executed, then the chain is rewound below it.
@@ -112,59 +112,59 @@ async fn a_lost_mempool_and_a_rewound_chain_are_paid_once() -> Result<()> {
     })
     .await?;
     pool.control("rewind", json!({"count": 2})).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 2, "two payouts were due");
     Ok(())
 }
 
 /// The most common failure is an external service that misbehaves.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_payout_that_does_not_move_says_why_everywhere() -> Result<()> {
+async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let fault = json!({"endpoint": "wallet", "method": "get_topoheight", "kind": "refuse",
         "error_kind": "UNSPECIFIED", "error_message": "lost", "count": 1_000_000});
     pool.control("fault", fault).await?;
     find_block(&pool).await?;
-    mine_until(&pool, "the block is settled", "/api/v1/pool", |answer| {
-        (answer["totals"]["blocks_maturing"] == json!(0)).then_some(())
+    mine_until(&pool, "the block is settled", "/api/v1/pool", |response| {
+        (response["totals"]["blocks_maturing"] == json!(0)).then_some(())
     })
     .await?;
-    let why = "standstill: payouts are stalled: wallet request failed (topoheight)";
+    let reason = "standstill: payouts are stalled: wallet request failed (topoheight)";
     // The alarm is raised only after 40 s without progress.
     wait::until("the API says why", 2 * DEADLINE, || async {
-        let answer = pool.api("/api/v1/pool").await?;
-        let mut alarms = answer["node"]["payout_alarms"].as_array().into_iter().flatten();
-        let is_it = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(why));
-        Ok(alarms.any(is_it).then_some(()))
+        let response = pool.api("/api/v1/pool").await?;
+        let mut alarms = response["node"]["payout_alarms"].as_array().into_iter().flatten();
+        let has_reason = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(reason));
+        Ok(alarms.any(has_reason).then_some(()))
     })
     .await?;
     let node = &pool.node;
     // The status that nodes exchange can be up to a second old.
     wait::until("the status says why", DEADLINE, || async {
-        let told = node.tell(&["payout", "status"], &[])?;
-        Ok(told.contains(why).then_some(()))
+        let output = node.run_cli(&["payout", "status"], &[])?;
+        Ok(output.contains(reason).then_some(()))
     })
     .await?;
     let ready = node.api("/readyz").await?;
     ensure!(ready["ready"] == json!(true), "{ready}");
-    holds(&ready.to_string(), why)?;
+    ensure_contains(&ready.to_string(), reason)?;
     let gauge = r#"raftpool_payout_alarm{kind="standstill",reconciler="payouts"}"#;
     ensure!(node.metric(gauge).await? == 1.0);
     let config = pool.config_file();
-    let examined = run(&["doctor".as_ref(), config.as_os_str()])?;
-    holds(&String::from_utf8(examined.stdout)?, why)?;
+    let doctor_output = run(&["doctor".as_ref(), config.as_os_str()])?;
+    ensure_contains(&String::from_utf8(doctor_output.stdout)?, reason)?;
 
     pool.control("clear_faults", json!({})).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 1, "paid once");
-    let examined = wait::until("the doctor has no more to say of it", DEADLINE, || async {
-        let examined = run(&["doctor".as_ref(), config.as_os_str()])?;
-        let examined = String::from_utf8(examined.stdout)?;
-        Ok((!examined.contains("standstill")).then_some(examined))
+    let doctor_output = wait::until("the doctor has no more to say of it", DEADLINE, || async {
+        let doctor_output = run(&["doctor".as_ref(), config.as_os_str()])?;
+        let doctor_output = String::from_utf8(doctor_output.stdout)?;
+        Ok((!doctor_output.contains("standstill")).then_some(doctor_output))
     })
     .await?;
-    let balance = examined.lines().find(|line| line.contains(" wallet: "));
+    let balance = doctor_output.lines().find(|line| line.contains(" wallet: "));
     let balance = balance.context("the doctor says nothing of the wallet")?;
     ensure!(!balance.ends_with(" 0.00000000 XEL"), "{balance}");
     Ok(())

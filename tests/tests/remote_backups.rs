@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_storage::{Storage, StorageError};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::s3::S3Server;
@@ -15,7 +15,7 @@ use serde_json::Value;
 const PREFIX: &str = "pools/main";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machine() -> Result<()> {
+async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> {
     let Some(mut s3) = S3Server::start().await? else {
         return Ok(());
     };
@@ -36,19 +36,19 @@ async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machin
         Ok((failures > 0.0).then_some(()))
     })
     .await?;
-    node.tell(&["backup", "create"], &[])?;
-    holds(&node.refusal(&["backup", "list"], &[])?, "cannot access")?;
+    node.run_cli(&["backup", "create"], &[])?;
+    ensure_contains(&node.cli_error(&["backup", "list"], &[])?, "cannot access")?;
     s3.resume().await?;
 
     let mut names = Vec::new();
     for reason in ["first", "second", "third"] {
-        node.tell(&["payout", "pause"], &["--reason", reason])?;
+        node.run_cli(&["payout", "pause"], &["--reason", reason])?;
         names.push(back_up(node).await?);
-        node.tell(&["payout", "resume"], &[])?;
+        node.run_cli(&["payout", "resume"], &[])?;
     }
     ensure!(remote_names(node)? == names[1..], "{names:?}");
-    let newest = check_damage(node, &storage).await?;
-    check_files_are_those_needed(&storage).await?;
+    let newest = check_corruption(node, &storage).await?;
+    check_no_unreferenced_files(&storage).await?;
 
     pool.kill_node().await;
     for directory in ["data", "backups"] {
@@ -58,18 +58,18 @@ async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machin
     let config = config.replace(data, &format!("id = 2\n{data}"));
     std::fs::write(pool.config_file(), config)?;
     let old = remote_names(&pool.node)?;
-    let verified = pool.node.tell(&["backup", "verify"], &[&newest])?;
-    holds(&verified, "every file is intact")?;
-    let restored = pool.node.tell(&["backup", "restore"], &[&newest])?;
-    holds(&restored, "payouts are paused")?;
+    let verified = pool.node.run_cli(&["backup", "verify"], &[&newest])?;
+    ensure_contains(&verified, "every file is intact")?;
+    let restored = pool.node.run_cli(&["backup", "restore"], &[&newest])?;
+    ensure_contains(&restored, "payouts are paused")?;
     pool.start_node(&[]).await?;
     for _ in 0..2 {
         back_up(&pool.node).await?;
     }
     // The new cluster's retention does not delete the old cluster's backups.
-    pool.node.tell(&["backup", "verify"], &[&old[0]])?;
+    pool.node.run_cli(&["backup", "verify"], &[&old[0]])?;
     pool.stop_node().await;
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
 /// Tests the storage operations that backups of a small ledger do not exercise.
@@ -101,10 +101,10 @@ async fn check_storage(s3: &S3Server) -> Result<()> {
 }
 
 /// Corrupts a file that two backups share, and returns the name of the backup that repairs it.
-async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
+async fn check_corruption(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let name = back_up(node).await?;
-    let verified = node.tell(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&verified, "not read again")?;
+    let verified = node.run_cli(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&verified, "not read again")?;
     let indexes = storage.list("backups").await?;
     let index = indexes.iter().find(|it| it.key.contains(&name));
     let index = storage.get(&index.context("no index")?.key).await?;
@@ -121,21 +121,21 @@ async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let mut bytes = storage.get(key).await?.to_vec();
     bytes[0] ^= 1;
     storage.put(key, bytes.into()).await?;
-    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&refused, key)?;
-    holds(&refused, "is damaged")?;
+    let error = node.cli_error(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&error, key)?;
+    ensure_contains(&error, "is damaged")?;
     storage.delete(key).await?;
-    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&refused, &format!("{key} is missing"))?;
-    node.tell(&["backup", "verify"], &[&name])?;
+    let error = node.cli_error(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&error, &format!("{key} is missing"))?;
+    node.run_cli(&["backup", "verify"], &[&name])?;
 
     let newest = back_up(node).await?;
-    let verified = node.tell(&["backup", "verify"], &[&name, "--remote", "--full"])?;
-    holds(&verified, "every file is intact")?;
+    let verified = node.run_cli(&["backup", "verify"], &[&name, "--remote", "--full"])?;
+    ensure_contains(&verified, "every file is intact")?;
     Ok(newest)
 }
 
-async fn check_files_are_those_needed(storage: &Storage) -> Result<()> {
+async fn check_no_unreferenced_files(storage: &Storage) -> Result<()> {
     let (mut needed, mut references) = (BTreeSet::new(), 0);
     for index in storage.list("backups").await? {
         let index: Value = serde_json::from_slice(&storage.get(&index.key).await?)?;
@@ -154,7 +154,7 @@ async fn check_files_are_those_needed(storage: &Storage) -> Result<()> {
 
 /// Creates a backup, and waits until it is uploaded and retention is applied.
 async fn back_up(node: &NodeProcess) -> Result<String> {
-    let created = node.tell(&["backup", "create"], &[])?;
+    let created = node.run_cli(&["backup", "create"], &[])?;
     let name = created.split(':').next().context("no name")?;
     wait::until("the backup is uploaded", DEADLINE, || async {
         let log = node.log();
@@ -168,7 +168,7 @@ async fn back_up(node: &NodeProcess) -> Result<String> {
 }
 
 fn remote_names(node: &NodeProcess) -> Result<Vec<String>> {
-    let listed = node.tell(&["backup", "list"], &[])?;
+    let listed = node.run_cli(&["backup", "list"], &[])?;
     let remote = listed.lines().filter_map(|line| line.split_once(": remote, complete, "));
     Ok(remote.map(|(name, _)| name.to_owned()).collect())
 }

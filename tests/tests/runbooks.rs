@@ -20,11 +20,11 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
-use raftpool_tests::command::tell;
+use raftpool_tests::command::run_cli;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
-use raftpool_tests::story::{
-    Through, atomic, audit_payouts, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    PoolView, atomic, audit_payouts, hashing_options, mine_until, mine_until_paid,
     wait_for_current_template,
 };
 use raftpool_tests::wait;
@@ -46,7 +46,7 @@ async fn start(options: PoolOptions) -> Result<Pool> {
 pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result<()> {
     wait_for_current_template(pool).await?;
     miner.mine(hashing_options().network_difficulty).await?;
-    ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+    ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     let blocks = pool.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
     wait::until("the daemon has the block", DEADLINE, || async {
@@ -57,8 +57,8 @@ pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result
 
 /// Runs the commands in the steps after the paragraph that contains `case`, and returns their
 /// output.
-pub(crate) async fn follow<'a>(
-    pool: impl Into<Through<'a>>,
+pub(crate) async fn follow_runbook<'a>(
+    pool: impl Into<PoolView<'a>>,
     runbook: &str,
     case: &str,
     values: &[(&str, &str)],
@@ -73,7 +73,7 @@ pub(crate) async fn follow<'a>(
 
 /// Retries each command until it succeeds, producing a block after each failure.
 async fn run_all(
-    pool: Through<'_>,
+    pool: PoolView<'_>,
     commands: impl Iterator<Item = &str>,
     values: &[(&str, &str)],
 ) -> Result<String> {
@@ -82,15 +82,15 @@ async fn run_all(
     values.extend([("CONFIG", config.as_str()), ("TEXT", "as the runbook says")]);
     let mut printed = String::new();
     for command in commands {
-        let words = command.split_whitespace().skip(1);
-        let words = words.map(|word| values.get(word).copied().unwrap_or(word));
-        let words: Vec<&str> = words.collect();
+        let args = command.split_whitespace().skip(1);
+        let args = args.map(|arg| values.get(arg).copied().unwrap_or(arg));
+        let args: Vec<&str> = args.collect();
         printed += &wait::until(command, DEADLINE, || async {
-            let told = tell(&words);
-            if told.is_err() {
+            let result = run_cli(&args);
+            if result.is_err() {
                 pool.network.control("produce_blocks", json!({"count": 1})).await?;
             }
-            told.map(Some)
+            result.map(Some)
         })
         .await?;
     }
@@ -99,9 +99,9 @@ async fn run_all(
 }
 
 /// Advances the chain until the node raises an alarm of this kind, and returns its text.
-async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<String> {
-    mine_until(pool, kind.as_str(), "/api/v1/pool", |answer| {
-        let alarms = answer["node"]["payout_alarms"].as_array()?.iter();
+async fn alarm<'a>(pool: impl Into<PoolView<'a>>, kind: AlarmKind) -> Result<String> {
+    mine_until(pool, kind.as_str(), "/api/v1/pool", |response| {
+        let alarms = response["node"]["payout_alarms"].as_array()?.iter();
         let mut alarms = alarms.filter_map(Value::as_str);
         alarms.find(|alarm| alarm.contains(kind.as_str())).map(str::to_owned)
     })
@@ -109,7 +109,7 @@ async fn alarm<'a>(pool: impl Into<Through<'a>>, kind: AlarmKind) -> Result<Stri
 }
 
 /// Advances the chain with execution stalled until a transaction is in the mempool.
-async fn hold_next_payout(pool: Through<'_>) -> Result<()> {
+async fn hold_next_payout(pool: PoolView<'_>) -> Result<()> {
     let network = pool.network;
     network.control("stall_execution", json!({"on": true})).await?;
     wait::until("a payout is pending", DEADLINE, || async {
@@ -120,7 +120,7 @@ async fn hold_next_payout(pool: Through<'_>) -> Result<()> {
 }
 
 /// Returns the on-chain balance of the pool's wallet.
-async fn wallet_atomic(pool: Through<'_>) -> Result<u128> {
+async fn wallet_atomic(pool: PoolView<'_>) -> Result<u128> {
     let state = pool.network.state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();
     let own = accounts.find(|each| each["address"] == json!(pool.network.addresses.pool_address));
@@ -128,10 +128,10 @@ async fn wallet_atomic(pool: Through<'_>) -> Result<u128> {
 }
 
 /// Sends the pool one block reward, to simulate an operator's deposit. Returns the amount.
-async fn send_coins(pool: Through<'_>) -> Result<String> {
+async fn send_coins(pool: PoolView<'_>) -> Result<String> {
     let hash = blocks::mine_stray(pool).await?;
-    let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
-    follow(pool, "StrayBlocks", "If another program", &[("HASH", &hash)]).await?;
+    let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
+    follow_runbook(pool, "StrayBlocks", "If another program", &[("HASH", &hash)]).await?;
     let mut blocks = listed["blocks"].as_array().context("blocks")?.iter();
     let block = blocks.find(|block| block["hash"] == hash);
     Ok(block.context("the block is not listed")?["amount_atomic"]
@@ -145,33 +145,33 @@ async fn send_coins(pool: Through<'_>) -> Result<String> {
 /// The chain must have paid each miner the amount in the ledger, which is all of its earnings
 /// except a remainder below the threshold. The wallet balance must equal the sum of the ledger's
 /// accounts, and no alarm may remain.
-async fn check_paid_exactly<'a>(pool: impl Into<Through<'a>>) -> Result<u64> {
+async fn check_paid_exactly<'a>(pool: impl Into<PoolView<'a>>) -> Result<u64> {
     let pool = pool.into();
-    mine_until_quiet(pool).await?;
-    let answer = mine_until(pool, "no alarm is left", "/api/v1/pool", |answer| {
+    mine_until_paid(pool).await?;
+    let response = mine_until(pool, "no alarm is left", "/api/v1/pool", |response| {
         // The reserve never reaches its target in a short test.
-        let is_left = |alarm: &Value| !alarm.to_string().contains("reserve_low");
-        let is_clear = !answer["node"]["payout_alarms"].as_array()?.iter().any(is_left);
-        (is_clear && answer["payouts"]["paused_reason"].is_null()).then(|| answer.clone())
+        let is_relevant = |alarm: &Value| !alarm.to_string().contains("reserve_low");
+        let is_clear = !response["node"]["payout_alarms"].as_array()?.iter().any(is_relevant);
+        (is_clear && response["payouts"]["paused_reason"].is_null()).then(|| response.clone())
     })
     .await?;
     let payouts = audit_payouts(pool).await?;
     let sum = |names: &[&str]| -> Result<u128> {
-        let amount = |name: &&str| atomic(&answer["accounts"][format!("{name}_atomic")]);
+        let amount = |name: &&str| atomic(&response["accounts"][format!("{name}_atomic")]);
         let amounts = names.iter().map(|name| amount(name).with_context(|| name.to_string()));
         amounts.sum()
     };
-    ensure!(sum(&["debt", "reconciled"])? == 0, "somebody was overpaid: {answer}");
+    ensure!(sum(&["debt", "reconciled"])? == 0, "somebody was overpaid: {response}");
     let held =
         sum(&["balances", "pool_fees", "reserve", "rounding", "donations", "bonus", "bought"])?;
     let wallet = wallet_atomic(pool).await?;
-    ensure!(wallet == held, "the wallet holds {wallet}, the ledger {held}: {answer}");
-    pool.node.verify_books()?;
+    ensure!(wallet == held, "the wallet holds {wallet}, the ledger {held}: {response}");
+    pool.node.verify_ledger()?;
     Ok(payouts)
 }
 
 #[test]
-fn the_list_of_payout_states_has_every_alarm_and_names_tests_that_exist() -> Result<()> {
+fn payout_states_page_lists_every_alarm_and_existing_tests() -> Result<()> {
     let page = read("docs/operations/payout-states.md")?;
     for kind in AlarmKind::ALL {
         ensure!(page.contains(&format!("`{kind}`")), "{kind} is not listed");

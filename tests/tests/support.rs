@@ -7,9 +7,9 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use flate2::read::GzDecoder;
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, executable};
-use raftpool_tests::story::{find_block, hashing_options};
+use raftpool_tests::scenario::{find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -48,7 +48,7 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_archive_for_whoever_helps_tells_all_of_a_node_and_no_secret() -> Result<()> {
+async fn support_dump_is_complete_and_contains_no_secrets() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let health = free_address()?;
@@ -70,8 +70,8 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     })
     .await?;
     find_block(&pool).await?;
-    let made = pool.node.tell(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
-    let token = made.split_whitespace().find(|word| word.starts_with("rpt_"));
+    let created = pool.node.run_cli(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
+    let token = created.split_whitespace().find(|word| word.starts_with("rpt_"));
     let token = token.context("no token was printed")?;
 
     let files = dump(&pool, "running.tar.gz")?;
@@ -80,33 +80,33 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
         ensure!(!text.contains("hunter"), "a password is in {name}: {text}");
         ensure!(!text.contains(token), "a token is in {name}");
     }
-    holds(&files["configuration.toml"], "minimum_difficulty")?;
-    holds(&files["configuration.toml"], "copy_command = [\"false\"")?;
-    holds(&files["environment.txt"], "RAFTPOOL__LOG__FILTER=info")?;
-    holds(&files["metrics.txt"], "raftpool_build_info")?;
-    holds(&files["log.txt"], "serving the admin socket")?;
-    holds(&files["data-directory.txt"], "raft/")?;
+    ensure_contains(&files["configuration.toml"], "minimum_difficulty")?;
+    ensure_contains(&files["configuration.toml"], "copy_command = [\"false\"")?;
+    ensure_contains(&files["environment.txt"], "RAFTPOOL__LOG__FILTER=info")?;
+    ensure_contains(&files["metrics.txt"], "raftpool_build_info")?;
+    ensure_contains(&files["log.txt"], "serving the admin socket")?;
+    ensure_contains(&files["data-directory.txt"], "raft/")?;
     let cluster: Value = serde_json::from_str(&files["cluster.json"])?;
     ensure!(cluster["is_member"] == true, "{cluster}");
     let findings: Value = serde_json::from_str(&files["findings.json"])?;
     ensure!(findings.as_array().is_some_and(|found| found.len() > 3), "{findings}");
 
-    let taken = run(&[
+    let overwrite = run(&[
         "support-dump".as_ref(),
         pool.config_file().as_os_str(),
         "--without-log".as_ref(),
         "--output".as_ref(),
         pool.directory().join("running.tar.gz").as_os_str(),
     ])?;
-    ensure!(taken.status.code() == Some(1), "{taken:?}");
-    holds(&String::from_utf8(taken.stderr)?, "the file must not exist")?;
+    ensure!(overwrite.status.code() == Some(1), "{overwrite:?}");
+    ensure_contains(&String::from_utf8(overwrite.stderr)?, "the file must not exist")?;
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let files = dump(&pool, "stopped.tar.gz")?;
     for file in ["cluster.json", "metrics.txt"] {
         ensure!(!files.contains_key(file), "{file} of a stopped node");
-        holds(&files["missing.txt"], file)?;
+        ensure_contains(&files["missing.txt"], file)?;
     }
-    holds(&files["missing.txt"], "the node is not running")?;
-    holds(&files["findings.json"], "not running; checking the host")
+    ensure_contains(&files["missing.txt"], "the node is not running")?;
+    ensure_contains(&files["findings.json"], "not running; checking the host")
 }

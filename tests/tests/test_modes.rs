@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::wait;
@@ -28,7 +28,7 @@ fn find<'a>(findings: &'a Value, field: &str, value: &str) -> Option<&'a Value> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_mainnet_node_does_not_use_an_imitation_and_reports_its_test_settings() -> Result<()> {
+async fn mainnet_node_ignores_and_reports_test_settings() -> Result<()> {
     let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
     let directory = tempfile::tempdir()?;
     let secret = directory.path().join("secret");
@@ -61,10 +61,10 @@ url = {url:?}
         url = paypal.url(),
     );
     std::fs::write(node.config_file(), text)?;
-    let checked = node.tell(&["config", "check"], &[])?;
+    let checked = node.run_cli(&["config", "check"], &[])?;
     let doctor = report(&node, &["doctor"])?;
     for key in KEYS {
-        holds(&checked, &format!("critical: {key}: "))?;
+        ensure_contains(&checked, &format!("critical: {key}: "))?;
         let finding = find(&doctor, "subject", key).context(key)?;
         ensure!(finding["severity"] == "problem", "{finding}");
     }
@@ -77,11 +77,11 @@ url = {url:?}
     })
     .await?;
     let gateway = find(&findings, "runbook", "GatewayUnavailable").context("no finding")?;
-    holds(&gateway.to_string(), "the leader cannot pay: it has a sandbox")?;
+    ensure_contains(&gateway.to_string(), "the leader cannot pay: it has a sandbox")?;
     let finding = find(&findings, "runbook", "TestModeOnMainnet").context("no finding")?;
     ensure!(finding["severity"] == "critical", "{finding}");
     for key in KEYS {
-        holds(&finding.to_string(), key)?;
+        ensure_contains(&finding.to_string(), key)?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
@@ -14,11 +14,11 @@ use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// Timeout for one message from the pool.
-const PATIENCE: Duration = Duration::from_secs(30);
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
-fn tokens_of(node: &NodeProcess) -> Result<Vec<Value>> {
-    let answer = node.tell_json(&["token", "list"], &[MINERS[0]])?;
-    Ok(answer["items"].as_array().context("no items")?.clone())
+fn list_tokens(node: &NodeProcess) -> Result<Vec<Value>> {
+    let response = node.run_cli_json(&["token", "list"], &[MINERS[0]])?;
+    Ok(response["items"].as_array().context("no items")?.clone())
 }
 
 async fn connect(node: &NodeProcess, password: &str) -> Result<ScriptedMiner> {
@@ -29,21 +29,21 @@ async fn connect(node: &NodeProcess, password: &str) -> Result<ScriptedMiner> {
 async fn is_accepted(miner: &mut ScriptedMiner) -> Result<bool> {
     let before = miner.accepted;
     miner.submit_fresh(1).await?;
-    miner.read_answers().await?;
+    miner.read_responses().await?;
     Ok(miner.accepted > before)
 }
 
 /// Reads until the connection closes, and returns the last message.
-async fn last_word(miner: &mut ScriptedMiner) -> Value {
+async fn last_message(miner: &mut ScriptedMiner) -> Value {
     let mut last = Value::Null;
-    while let Ok(message) = miner.read_one(PATIENCE).await {
+    while let Ok(message) = miner.read_one(READ_TIMEOUT).await {
         last = message;
     }
     last
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhere() -> Result<()> {
+async fn token_is_valid_on_all_nodes_and_revocation_disconnects_miners() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         is_plain: true,
         // A stalled process must not cause an election.
@@ -56,60 +56,62 @@ async fn a_token_holds_on_every_node_and_revoking_it_closes_connections_everywhe
     let nodes = [pool.member(1)?, pool.member(2)?, pool.member(3)?];
     let [one, two, three] = nodes.each_ref().map(|member| &member.process);
 
-    let mut stranger = connect(two, "x").await?;
-    ensure!(is_accepted(&mut stranger).await?, "nothing is required yet");
-    let made = one.tell(&["token", "create"], &[MINERS[0], "--label", "garage"])?;
-    let secret = made.trim();
-    ensure!(secret.starts_with("rpt_"), "{made}");
-    three.tell(&["token", "require"], &[MINERS[0]])?;
-    let last = last_word(&mut stranger).await.to_string();
-    holds(&last, "requires a token")?;
+    let mut unauthenticated = connect(two, "x").await?;
+    ensure!(is_accepted(&mut unauthenticated).await?, "nothing is required yet");
+    let created = one.run_cli(&["token", "create"], &[MINERS[0], "--label", "garage"])?;
+    let secret = created.trim();
+    ensure!(secret.starts_with("rpt_"), "{created}");
+    three.run_cli(&["token", "require"], &[MINERS[0]])?;
+    let last = last_message(&mut unauthenticated).await.to_string();
+    ensure_contains(&last, "requires a token")?;
 
     // The token is valid on a node as soon as that node has applied the change.
     let mut miners = Vec::new();
     for node in [one, two, three] {
         let known = wait::until("the node knows the token", DEADLINE, || async move {
-            Ok((tokens_of(node)?.len() == 1).then_some(()))
+            Ok((list_tokens(node)?.len() == 1).then_some(()))
         });
         known.await?;
         let mut miner = connect(node, &format!("d=1,token={secret}")).await?;
         ensure!(is_accepted(&mut miner).await?, "a good token");
         miners.push(miner);
     }
-    let id = tokens_of(two)?[0]["id"].as_str().context("no id")?.to_owned();
-    two.tell(&["token", "revoke"], &[MINERS[0], &id, "--reason", "lost"])?;
+    let id = list_tokens(two)?[0]["id"].as_str().context("no id")?.to_owned();
+    two.run_cli(&["token", "revoke"], &[MINERS[0], &id, "--reason", "lost"])?;
     for miner in &mut miners {
-        let last = last_word(miner).await.to_string();
-        holds(&last, "revoked")?;
+        let last = last_message(miner).await.to_string();
+        ensure_contains(&last, "revoked")?;
     }
-    let refused = connect(three, secret).await;
-    ensure!(refused.is_err(), "a revoked token let somebody in");
+    let login = connect(three, secret).await;
+    ensure!(login.is_err(), "a revoked token let somebody in");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Result<()> {
+async fn token_and_session_secrets_are_never_written_to_disk() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     pool.start_node(&[("RAFTPOOL__LOG__FILTER", "trace")]).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let node = &pool.node;
 
-    let none = node.tell(&["token", "list"], &[])?;
+    let none = node.run_cli(&["token", "list"], &[])?;
     ensure!(none == "no address has tokens or requires one\n", "{none}");
-    let made = node.tell(&["token", "create"], &[MINERS[0], "--worker", "rig", "--days", "2"])?;
-    let secret = made.trim().to_owned();
-    let told = node.tell(&["token", "require"], &[MINERS[0]])?;
-    ensure!(!told.contains("no miner can mine"), "{told}");
-    let told = node.tell(&["token", "require"], &[MINERS[1], "--reason", "closed"])?;
-    holds(&told, "no miner can mine")?;
-    let list = node.tell(&["token", "list"], &[MINERS[0]])?;
+    let created =
+        node.run_cli(&["token", "create"], &[MINERS[0], "--worker", "rig", "--days", "2"])?;
+    let secret = created.trim().to_owned();
+    let text = node.run_cli(&["token", "require"], &[MINERS[0]])?;
+    ensure!(!text.contains("no miner can mine"), "{text}");
+    let text = node.run_cli(&["token", "require"], &[MINERS[1], "--reason", "closed"])?;
+    ensure_contains(&text, "no miner can mine")?;
+    let list = node.run_cli(&["token", "list"], &[MINERS[0]])?;
     let ending = &secret[secret.len() - 4..];
-    for word in ["requires a token", ending, "worker rig", "expires in 1 day 23 hours", "otto"] {
-        holds(&list, word)?;
+    for expected in ["requires a token", ending, "worker rig", "expires in 1 day 23 hours", "otto"]
+    {
+        ensure_contains(&list, expected)?;
     }
     ensure!(!list.contains(&secret), "{list}");
-    let list = node.tell(&["token", "list"], &[])?;
+    let list = node.run_cli(&["token", "list"], &[])?;
     ensure!(list.lines().count() == 2, "{list}");
 
     let mut miner = connect(node, &secret).await?;
@@ -118,26 +120,26 @@ async fn a_token_and_a_session_are_shown_once_and_in_no_file_of_the_node() -> Re
     let api = node.addresses().context("the node runs")?.api;
     let getwork = format!("ws://{api}/getwork/{}/rig?token=", MINERS[0]);
     tokio_tungstenite::connect_async(format!("{getwork}{secret}")).await?;
-    let refused = tokio_tungstenite::connect_async(format!("{getwork}rpt_wrong")).await;
-    ensure!(refused.is_err(), "a wrong token over getwork");
-    let complaint = node.refusal(&["token", "create"], &["xet:nobody"])?;
-    holds(&complaint, "address")?;
+    let login = tokio_tungstenite::connect_async(format!("{getwork}rpt_wrong")).await;
+    ensure!(login.is_err(), "a wrong token over getwork");
+    let error = node.cli_error(&["token", "create"], &["xet:nobody"])?;
+    ensure_contains(&error, "address")?;
 
     let owner = Owner::with_work(pool.stratum(), 5).await?;
     let session = owner.session(api).await?;
-    ensure!(owner.status_of(api, &session).await? == 200, "a good session");
+    ensure!(owner.settings_status(api, &session).await? == 200, "a good session");
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let log = pool.node_log();
     ensure!(log.contains("TRACE"), "the log is not as talkative as it should be");
     ensure!(log.contains("authorization rejected"), "a refusal is not in the log");
-    for told in [secret.as_str(), "rpt_wrong", session.as_str()] {
-        ensure!(!log.contains(told), "{told} is in the log");
+    for text in [secret.as_str(), "rpt_wrong", session.as_str()] {
+        ensure!(!log.contains(text), "{text} is in the log");
     }
-    pool.verify_books()?;
-    for told in [&secret, &session] {
-        let found = files_with(pool.directory(), told.as_bytes())?;
-        ensure!(found.is_empty(), "{told} is in {found:?}");
+    pool.verify_ledger()?;
+    for text in [&secret, &session] {
+        let found = files_with(pool.directory(), text.as_bytes())?;
+        ensure!(found.is_empty(), "{text} is in {found:?}");
     }
     Ok(())
 }

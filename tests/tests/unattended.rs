@@ -19,7 +19,7 @@ use serde_json::Value;
 const DAY_MS: u64 = 86_400_000;
 
 /// Runs a command for a node, and returns its exit code and combined output.
-fn outcome(node: &NodeProcess, command: &[&str], options: &[&str]) -> Result<(i32, String)> {
+fn run_command(node: &NodeProcess, command: &[&str], options: &[&str]) -> Result<(i32, String)> {
     let config = node.config_file().display().to_string();
     let output = run(&[command, &[&config], options].concat())?;
     let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
@@ -27,11 +27,11 @@ fn outcome(node: &NodeProcess, command: &[&str], options: &[&str]) -> Result<(i3
 }
 
 fn status(node: &NodeProcess) -> Result<Value> {
-    let (_, printed) = outcome(node, &["cluster", "status"], &["--output", "json"])?;
+    let (_, printed) = run_command(node, &["cluster", "status"], &["--output", "json"])?;
     serde_json::from_str(&printed).context(printed)
 }
 
-fn summary_of(node: &NodeProcess, alert: &str) -> Result<Option<String>> {
+fn alert_summary(node: &NodeProcess, alert: &str) -> Result<Option<String>> {
     let status = status(node)?;
     let mut findings = status["findings"].as_array().context("findings")?.iter();
     let found = findings.find(|finding| finding["runbook"] == alert);
@@ -43,21 +43,21 @@ async fn alert(node: &NodeProcess, alert: &str) -> Result<String> {
     let series = format!("raftpool_health_findings{{alert=\"{alert}\"}}");
     wait::until(alert, DEADLINE, || async {
         match node.metric(&series).await? > 0.0 {
-            true => summary_of(node, alert),
+            true => alert_summary(node, alert),
             false => Ok(None),
         }
     })
     .await
 }
 
-async fn alert_ends(node: &NodeProcess, alert: &str) -> Result<()> {
+async fn wait_until_alert_clears(node: &NodeProcess, alert: &str) -> Result<()> {
     wait::until(&format!("{alert} ends"), DEADLINE, || async {
-        Ok(summary_of(node, alert)?.is_none().then_some(()))
+        Ok(alert_summary(node, alert)?.is_none().then_some(()))
     })
     .await
 }
 
-async fn serves(node: &NodeProcess) -> Result<()> {
+async fn wait_until_serving(node: &NodeProcess) -> Result<()> {
     wait::until("the node serves miners", DEADLINE, || async {
         let is_ready = node.probe("/readyz?for=stratum").await? == 200;
         // A cluster member can be ready before it has written its mining address to the file.

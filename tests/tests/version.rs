@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::environment;
 use raftpool_tests::processes::{Pool, PoolOptions};
 
@@ -15,7 +15,7 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
         return environment::skip("these sources are not a git clone");
     };
     let version = env!("CARGO_PKG_VERSION");
-    let printed = tell(&["--version"])?;
+    let printed = run_cli(&["--version"])?;
     ensure!(printed == format!("raftpool {version} ({commit})\n"), "{printed}");
 
     let pool = Pool::start(PoolOptions::default()).await?;
@@ -24,8 +24,8 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
         "status".as_ref(),
         pool.config_file().as_os_str(),
     ])?;
-    holds(&String::from_utf8(status.stdout)?, &format!(" {version}+{commit} "))?;
+    ensure_contains(&String::from_utf8(status.stdout)?, &format!(" {version}+{commit} "))?;
     ensure!(pool.api("/api/v1/pool").await?["node"]["revision"] == commit);
     let metric = format!("raftpool_build_info{{revision=\"{commit}\",version=\"{version}\"}} 1");
-    holds(&pool.node.metrics().await?, &metric)
+    ensure_contains(&pool.node.metrics().await?, &metric)
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::hosts::{Hosts, PROGRAM, among};
+use raftpool_tests::hosts::{Hosts, PROGRAM, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::wait;
@@ -22,7 +22,7 @@ const NODES: u8 = 3;
 /// Timeout for one code block.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(120);
 /// A replacement for `scp`. Each host's home is a local directory.
-const STAND_IN: &str = r#"#!/bin/sh
+const FAKE_SCP: &str = r#"#!/bin/sh
 set -e
 while [ $# -gt 1 ]; do
   case $1 in -*) options="$options $1" ;; *) files="$files $1" ;; esac
@@ -34,8 +34,8 @@ cp $options $files "$WALK_HOMES/$host/$path"
 
 /// A code block from the page, and the host on which it runs.
 struct Block {
-    place: String,
-    stays: bool,
+    location: String,
+    is_background: bool,
     script: String,
 }
 
@@ -51,11 +51,12 @@ fn blocks() -> Result<Vec<Block>> {
             continue;
         }
         let (head, script) = part.split_once('\n').context("a block without lines")?;
-        let place = head.strip_prefix("sh ");
-        let place = place.with_context(|| format!("`{head}` does not say where it is run"))?;
+        let location = head.strip_prefix("sh ");
+        let location =
+            location.with_context(|| format!("`{head}` does not say where it is run"))?;
         blocks.push(Block {
-            stays: place.ends_with(", stays"),
-            place: place.trim_end_matches(", stays").to_owned(),
+            is_background: location.ends_with(", stays"),
+            location: location.trim_end_matches(", stays").to_owned(),
             script: script.to_owned(),
         });
     }
@@ -63,19 +64,19 @@ fn blocks() -> Result<Vec<Block>> {
     Ok(blocks)
 }
 
-struct Walk {
+struct Walkthrough {
     hosts: Hosts,
     home: PathBuf,
     network: SimulatedNetwork,
     /// Background processes, which are killed when the walkthrough is dropped.
-    open: Vec<Child>,
+    background: Vec<Child>,
 }
 
-impl Walk {
-    async fn begin(hosts: Hosts, home: &Path) -> Result<Self> {
+impl Walkthrough {
+    async fn start(hosts: Hosts, home: &Path) -> Result<Self> {
         let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
-        for place in ["node-1", "node-2", "node-3", "workstation", "bin"] {
-            std::fs::create_dir_all(home.join(place))?;
+        for location in ["node-1", "node-2", "node-3", "workstation", "bin"] {
+            std::fs::create_dir_all(home.join(location))?;
         }
         let network = SimulatedNetwork::start(home, &options).await?;
         network.control("auto_mine", json!({"every_ms": 1_000})).await?;
@@ -84,17 +85,17 @@ impl Walk {
             .collect();
         std::fs::write(home.join("hosts"), format!("127.0.0.1 localhost\n{names}"))?;
         let scp = home.join("bin/scp");
-        std::fs::write(&scp, STAND_IN)?;
+        std::fs::write(&scp, FAKE_SCP)?;
         std::fs::set_permissions(&scp, std::fs::Permissions::from_mode(0o755))?;
         std::fs::copy(
             repository().join("ops/prometheus/raftpool.rules.yml"),
             home.join("workstation/raftpool.rules.yml"),
         )?;
-        Ok(Self { hosts, home: home.to_owned(), network, open: Vec::new() })
+        Ok(Self { hosts, home: home.to_owned(), network, background: Vec::new() })
     }
 
     /// Substitutes the values that a reader would fill in on a node.
-    fn as_typed(&self, script: &str, node: Option<u64>) -> String {
+    fn substitute(&self, script: &str, node: Option<u64>) -> String {
         let replaced = [
             ("NETWORK=mainnet", "NETWORK=devnet".to_owned()),
             ("xel:YOURADDRESS", self.network.addresses.pool_address.clone()),
@@ -112,10 +113,10 @@ impl Walk {
         text
     }
 
-    fn command(&self, place: &str, script: &str) -> Result<Command> {
-        let node = place.strip_prefix("node-").map(str::parse).transpose()?;
+    fn command(&self, location: &str, script: &str) -> Result<Command> {
+        let node = location.strip_prefix("node-").map(str::parse).transpose()?;
         // Bind-mounts the test's `/etc/hosts` for the duration of the command.
-        let entered = format!(
+        let wrapper = format!(
             "mount --bind '{}' /etc/hosts && exec bash -eu -o pipefail -c \"$0\"",
             self.home.join("hosts").display()
         );
@@ -135,39 +136,39 @@ impl Walk {
         let programs = program.parent().context("a directory")?.display();
         let path = std::env::var("PATH").unwrap_or_default();
         command
-            .args(["sh", "-c", &entered])
-            .arg(self.as_typed(script, node))
+            .args(["sh", "-c", &wrapper])
+            .arg(self.substitute(script, node))
             .env("PATH", format!("{}:{programs}:{path}", self.home.join("bin").display()))
             .env("WALK_HOMES", &self.home)
-            .current_dir(self.home.join(place))
+            .current_dir(self.home.join(location))
             .stdin(Stdio::null())
             .kill_on_drop(true);
         Ok(command)
     }
 
-    async fn run(&mut self, place: &str, block: &Block) -> Result<()> {
-        let mut command = self.command(place, &block.script)?;
-        if block.stays {
-            let log = std::fs::File::create(self.home.join(place).join("node.log"))?;
+    async fn run(&mut self, location: &str, block: &Block) -> Result<()> {
+        let mut command = self.command(location, &block.script)?;
+        if block.is_background {
+            let log = std::fs::File::create(self.home.join(location).join("node.log"))?;
             command.stdout(log.try_clone()?).stderr(log);
             // The hosts share busy cores, and the page's checks run once and fail during an election.
             command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
-            self.open.push(command.spawn().context("start a node")?);
+            self.background.push(command.spawn().context("start a node")?);
             return Ok(());
         }
         let output = tokio::time::timeout(BLOCK_TIMEOUT, command.output());
         let output = output.await.context("a block does not end")??;
-        let said = String::from_utf8_lossy(&output.stdout);
-        let complained = String::from_utf8_lossy(&output.stderr);
-        println!("--- {place}: {}\n{said}{complained}", block.script.trim());
-        ensure!(output.status.success(), "{place}: {}", output.status);
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        println!("--- {location}: {}\n{stdout}{stderr}", block.script.trim());
+        ensure!(output.status.success(), "{location}: {}", output.status);
         Ok(())
     }
 
     /// Waits after a node was started or the cluster was formed, as a reader would before typing
     /// the next command.
-    async fn settle(&self, block: &Block) -> Result<()> {
-        let question = if block.stays {
+    async fn wait_until_ready(&self, block: &Block) -> Result<()> {
+        let check = if block.is_background {
             "test -S data/admin.sock"
         } else if block.script.contains("cluster promote") {
             "curl --fail --silent http://127.0.0.1:8001/readyz?for=stratum && \
@@ -177,14 +178,15 @@ impl Walk {
             return Ok(());
         };
         for id in 1..=NODES {
-            let place = format!("node-{id}");
-            let asked = wait::until(question, DEADLINE, || async {
-                let output = self.command(&place, question)?.output().await?;
-                ensure!(output.status.success(), "{place}: {output:?}");
+            let location = format!("node-{id}");
+            let ready = wait::until(check, DEADLINE, || async {
+                let output = self.command(&location, check)?.output().await?;
+                ensure!(output.status.success(), "{location}: {output:?}");
                 Ok(Some(()))
             });
-            asked.await.with_context(|| {
-                std::fs::read_to_string(self.home.join(&place).join("node.log")).unwrap_or_default()
+            ready.await.with_context(|| {
+                std::fs::read_to_string(self.home.join(&location).join("node.log"))
+                    .unwrap_or_default()
             })?;
         }
         Ok(())
@@ -192,39 +194,39 @@ impl Walk {
 
     async fn walk(&mut self) -> Result<()> {
         for block in blocks()? {
-            match block.place.as_str() {
+            match block.location.as_str() {
                 "every-node" => {
                     for id in 1..=NODES {
                         self.run(&format!("node-{id}"), &block).await?;
                     }
                 }
                 "workstation" | "node-1" | "node-2" | "node-3" => {
-                    self.run(&block.place, &block).await?;
+                    self.run(&block.location, &block).await?;
                 }
                 other => bail!("there is no place `{other}`"),
             }
-            self.settle(&block).await?;
+            self.wait_until_ready(&block).await?;
         }
         Ok(())
     }
 
     /// Checks that the resulting pool accepts a share at its minimum difficulty.
-    async fn is_mined_at(&self) -> Result<()> {
+    async fn check_mining(&self) -> Result<()> {
         let stratum = (self.hosts.host(3).ip, 5_077).into();
         let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
         miner.mine(miner.difficulty).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         Ok(())
     }
 }
 
 #[test]
-fn whoever_follows_the_page_word_for_word_has_a_pool_of_three_nodes() -> Result<()> {
-    let own = "walk::whoever_follows_the_page_word_for_word_has_a_pool_of_three_nodes";
-    among(own, NODES, |hosts| async {
+fn first_cluster_guide_produces_a_working_pool() -> Result<()> {
+    let own = "walk::first_cluster_guide_produces_a_working_pool";
+    in_namespace(own, NODES, |hosts| async {
         let home = tempfile::tempdir()?;
-        let mut walk = Walk::begin(hosts, home.path()).await?;
+        let mut walk = Walkthrough::start(hosts, home.path()).await?;
         walk.walk().await?;
-        walk.is_mined_at().await
+        walk.check_mining().await
     })
 }

@@ -20,7 +20,7 @@ use raftpool_ledger::{EntryContext, apply, compose};
 const ROUNDS: usize = 9;
 const COMMANDS: u64 = 2_000;
 /// A single pass over the rejected commands takes 2 ms, which is too short to measure reliably.
-const REFUSALS_REPEATED: u64 = 500;
+const REJECTION_REPEATS: u64 = 500;
 const SHARES: u64 = 100;
 const MINERS: u64 = 1_000;
 /// Number of entries that the store applies to one overlay.
@@ -49,8 +49,8 @@ fn main() {
     let credits = rounds(|| ledger.apply(&batches()));
     print_rate("batches of 100 shares, 1,000 miners", &credits, COMMANDS, SHARES);
     let old = vec![batch(0); COMMANDS as usize];
-    let refusals = rounds(|| (0..REFUSALS_REPEATED).map(|_| ledger.apply(&old)).sum());
-    print_rate("the same, refused as too old", &refusals, COMMANDS * REFUSALS_REPEATED, 0);
+    let rejections = rounds(|| (0..REJECTION_REPEATS).map(|_| ledger.apply(&old)).sum());
+    print_rate("the same, refused as too old", &rejections, COMMANDS * REJECTION_REPEATS, 0);
     let mut number = 0;
     let mut block_rounds = || {
         let commands: Vec<Command> = (0..20).flat_map(|_| block(&mut number)).collect();
@@ -58,17 +58,18 @@ fn main() {
     };
     let blocks = rounds(&mut block_rounds);
     print_rate("blocks of 1,000 miners, found and settled", &blocks, 20, 0);
-    crowd();
+    bench_large_window();
 }
 
-const CROWD: u64 = 100_000;
+const LARGE_WINDOW_MINERS: u64 = 100_000;
 
 /// Times each command of a block whose window holds 100,000 miners.
-fn crowd() {
+fn bench_large_window() {
     let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
-    let share = |miner| sample_share(&format!("xel:{miner:059}"), 1_000, 1_000 * CROWD);
-    for (batch, sequence) in (0..CROWD).step_by(10_000).zip(1..) {
+    let share =
+        |miner| sample_share(&format!("xel:{miner:059}"), 1_000, 1_000 * LARGE_WINDOW_MINERS);
+    for (batch, sequence) in (0..LARGE_WINDOW_MINERS).step_by(10_000).zip(1..) {
         let shares = (batch..batch + 10_000).map(share).collect();
         ledger.apply(&[command(credit_shares(sequence, shares))]);
     }
@@ -94,7 +95,7 @@ fn crowd() {
         let longest = times[times.len() - 1];
         let median = times[times.len() / 2];
         println!(
-            "a block of {CROWD} miners, {name}: median {median:.1?}, longest {longest:.1?} of {}",
+            "a block of {LARGE_WINDOW_MINERS} miners, {name}: median {median:.1?}, longest {longest:.1?} of {}",
             times.len()
         );
     }
@@ -149,11 +150,11 @@ fn rounds(mut round: impl FnMut() -> Duration) -> Vec<Duration> {
     times
 }
 
-fn print_rate(what: &str, times: &[Duration], commands: u64, shares: u64) {
+fn print_rate(label: &str, times: &[Duration], commands: u64, shares: u64) {
     let rate = |time: Duration| commands as f64 / time.as_secs_f64();
     let median = rate(times[times.len() / 2]);
     let (worst, best) = (rate(times[times.len() - 1]), rate(times[0]));
-    print!("{what}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})", times.len());
+    print!("{label}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})", times.len());
     if shares > 0 {
         print!(", {:.0} shares/s", median * shares as f64);
     }

@@ -40,7 +40,7 @@ fn main() {
     let began = Instant::now();
     assert_eq!(verify(&ledger.state).expect("memory is readable"), []);
     println!("full scan: {:.1?}", began.elapsed());
-    median("placing 1,000 workers", |id| ledger.apply(place_workers(&name(id), 0, "0", &names)));
+    median("placing 1,000 workers", |id| ledger.apply(assign_workers(&name(id), 0, "0", &names)));
     median("deleting a user with them", |id| {
         ledger.apply(as_user(&name(id), Change::DeleteUser(true)))
     });
@@ -50,14 +50,14 @@ fn name(id: u64) -> String {
     format!("user{id}")
 }
 
-fn median<T>(what: &str, mut work: impl FnMut(u64) -> T) {
+fn median<T>(label: &str, mut work: impl FnMut(u64) -> T) {
     let mut times = Vec::from_iter((1..=FARMS).map(|id| {
         let began = Instant::now();
         black_box(work(id));
         began.elapsed()
     }));
     times.sort();
-    println!("{what}: {:.1?}", times[times.len() / 2]);
+    println!("{label}: {:.1?}", times[times.len() / 2]);
 }
 
 impl Ledger {
@@ -77,8 +77,8 @@ impl Ledger {
             self.apply(create_user(id, &name, Role::None));
             self.apply(log_in(id, CredentialKind::Session, &name));
             self.apply(follow_address(&name, &miner));
-            self.apply(make_group(&name, 1, "hall", &[]));
-            self.apply(place_workers(&name, 1, &miner, workers));
+            self.apply(create_group(&name, 1, "hall", &[]));
+            self.apply(assign_workers(&name, 1, &miner, workers));
         }
     }
 

@@ -24,7 +24,7 @@ pub const MINERS_ACCOUNTS: [Account; 7] = [
 
 /// Returns whether an account represents a party outside the pool. External balances are never
 /// positive, and all others are never negative.
-pub(crate) fn is_outer(account: Account) -> bool {
+pub(crate) fn is_external(account: Account) -> bool {
     matches!(
         account,
         Account::Income
@@ -96,7 +96,7 @@ pub struct Accounts {
 }
 
 impl Accounts {
-    pub(crate) fn of(row: &row::Accounts) -> Self {
+    pub(crate) fn from_row(row: &row::Accounts) -> Self {
         let amount = |account: Account| {
             let amount = row.amounts.get(&account.into());
             amount.map_or(0, |amount| u128::from(amount.unsigned_abs()))
@@ -195,7 +195,7 @@ impl Accounts {
 impl LedgerView<'_> {
     pub fn accounts(&self) -> Result<Accounts> {
         let accounts = self.load(key::accounts())?.unwrap_or_default();
-        Ok(Accounts::of(&accounts))
+        Ok(Accounts::from_row(&accounts))
     }
 }
 
@@ -206,7 +206,7 @@ pub fn accounts() -> impl Iterator<Item = Account> {
 }
 
 /// Inverse of [`account_name`].
-pub fn account_of_name(name: &str) -> Option<Account> {
+pub fn account_by_name(name: &str) -> Option<Account> {
     accounts().find(|account| account_name(*account) == name)
 }
 

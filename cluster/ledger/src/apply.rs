@@ -11,17 +11,17 @@ use crate::command::Command;
 use crate::command::command::Body;
 use crate::commands::{coin_for, reason, reason_mut, run};
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError, EntryContext};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
 use crate::state::{Changes, Overlay};
-use crate::stop::{ApplyError, EntryContext, Stop};
-use crate::text::{RULE_VERSION, is_plain, shown};
+use crate::text::{RULE_VERSION, is_plain, sanitize};
 use crate::version::FinalizedVersion;
-use crate::version::known::COMMAND_FORMAT;
+use crate::version::supported::COMMAND_FORMAT;
 use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 
 /// Typical size of a key and its record in the digest input.
-const CHANGE_BYTES_USUAL: usize = 256;
+const TYPICAL_CHANGE_BYTES: usize = 256;
 
 /// A key and its new record; `None` is a deletion.
 type Change = (Vec<u8>, Option<Vec<u8>>);
@@ -66,7 +66,7 @@ fn advance(
         let format = command.format;
         return Err(ApplyError::UnknownFormat { format });
     }
-    let tidy = tidied(state, command)?;
+    let tidy = sanitized(state, command)?;
     let command = tidy.as_ref().unwrap_or(command);
     let body = command.body.as_ref().ok_or(ApplyError::UnknownBody)?;
     let mut head = load(state, &key::head())?.unwrap_or_default();
@@ -75,11 +75,11 @@ fn advance(
     head.time_ms = head.time_ms.max(command.proposed_at_ms);
 
     // A preview through a coin's view targets that coin, like a proposal through the coin's handle.
-    let named = match command.coin {
+    let requested = match command.coin {
         0 => state.coin(),
         number => CoinId::new(number),
     };
-    let coin = coin_for(body, named);
+    let coin = coin_for(body, requested);
     let scoped = (coin != state.coin()).then(|| CoinState::new(state, coin));
     let base = scoped.as_ref().map_or(state, |scoped| scoped);
     let done = Draft::new(base, entry, head.time_ms, &command.author).and_then(|mut draft| {
@@ -96,8 +96,8 @@ fn advance(
                 None => (outcome, draft.into_changes()),
             }
         }
-        Err(Stop::Refused(rejection)) => (Outcome::Rejected(rejection), Changes::new()),
-        Err(Stop::Fatal(error)) => return Err(error),
+        Err(CommandError::Rejected(rejection)) => (Outcome::Rejected(rejection), Changes::new()),
+        Err(CommandError::Fatal(error)) => return Err(error),
     };
     head.digest = digest(&head, &changes);
     let head = (key::head().into_bytes(), Some(head.encode_to_vec()));
@@ -107,27 +107,27 @@ fn advance(
 /// Returns a copy of the command with a sanitized author and reason, or `None` if both are plain or
 /// the rule is not finalized yet. A reason may quote a wallet or a daemon, whose output must never
 /// make a command fail.
-fn tidied(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, StateError> {
+fn sanitized(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, StateError> {
     let reason = command.body.as_ref().and_then(reason);
     if is_plain(&command.author) && reason.is_none_or(|reason| is_plain(reason)) {
         return Ok(None);
     }
-    let finalized = FinalizedVersion::of(load(state, &key::finalized_version())?);
+    let finalized = FinalizedVersion::from_record(load(state, &key::finalized_version())?);
     if finalized.version < RULE_VERSION {
         return Ok(None);
     }
-    let mut tidy = command.clone();
-    tidy.author = shown(&tidy.author).into_owned();
-    if let Some(reason) = tidy.body.as_mut().and_then(reason_mut) {
-        *reason = shown(reason).into_owned();
+    let mut sanitized = command.clone();
+    sanitized.author = sanitize(&sanitized.author).into_owned();
+    if let Some(reason) = sanitized.body.as_mut().and_then(reason_mut) {
+        *reason = sanitize(reason).into_owned();
     }
-    Ok(Some(tidy))
+    Ok(Some(sanitized))
 }
 
 /// Computes the next running digest from the previous one, the head and the changes in key order.
 fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
     // Hash one contiguous buffer, because only then does BLAKE3 process several chunks at once.
-    let mut input = Vec::with_capacity((1 + changes.len()) * CHANGE_BYTES_USUAL);
+    let mut input = Vec::with_capacity((1 + changes.len()) * TYPICAL_CHANGE_BYTES);
     input.extend_from_slice(&head.digest);
     input.extend_from_slice(&head.index.to_be_bytes());
     input.extend_from_slice(&head.time_ms.to_be_bytes());
@@ -151,7 +151,7 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
 
 impl LedgerView<'_> {
     /// Returns the rejection that `command` would get if it were applied next to this state.
-    pub fn refusal_of(&self, command: &Command) -> ViewResult<Option<Rejection>> {
+    pub fn preview_rejection(&self, command: &Command) -> ViewResult<Option<Rejection>> {
         Ok(self.preview(command, |_| Ok(()))?.err())
     }
 

@@ -17,7 +17,7 @@ pub(crate) mod verify;
 mod view;
 
 pub use crate::command::{ArchiveFile, SegmentRange};
-pub use crate::version::known::ARCHIVE_VERSION;
+pub use crate::version::supported::ARCHIVE_VERSION;
 pub use prune::RECORDS_PER_STEP;
 pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState};
 pub use statement::DayTotal;

@@ -2,7 +2,7 @@
 
 use ruint::aliases::U256;
 
-use crate::stop::ApplyError;
+use crate::error::ApplyError;
 
 /// 100 % in basis points.
 pub(crate) const WHOLE_BPS: u32 = 10_000;
@@ -18,7 +18,7 @@ pub(crate) fn add_wide(a: u128, b: u128, what: &'static str) -> Result<u128, App
 }
 
 /// Returns `a - b`. A negative amount violates invariant L2.
-pub(crate) fn take(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError> {
+pub(crate) fn subtract(a: u64, b: u64, what: &'static str) -> Result<u64, ApplyError> {
     a.checked_sub(b).ok_or_else(|| ApplyError::InvariantBroken {
         id: "L2",
         detail: format!("{what}: {a} - {b} is negative"),
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn share_of_a_whole_is_exact_beyond_128_bits() {
+    fn share_of_is_exact_beyond_128_bits() {
         assert_eq!(share_of(u64::MAX, u128::MAX, u128::MAX), u64::MAX);
         assert_eq!(share_of(u64::MAX, u128::MAX / 2, u128::MAX), u64::MAX / 2);
         assert_eq!(share_of(10, 1, 3), 3);
@@ -56,8 +56,8 @@ mod tests {
     }
 
     #[test]
-    fn money_below_zero_is_a_broken_invariant() {
-        assert!(matches!(take(1, 2, "x"), Err(ApplyError::InvariantBroken { id: "L2", .. })));
+    fn negative_amount_violates_invariant() {
+        assert!(matches!(subtract(1, 2, "x"), Err(ApplyError::InvariantBroken { id: "L2", .. })));
         assert!(matches!(add(u64::MAX, 1, "x"), Err(ApplyError::Overflow { what: "x" })));
     }
 }

@@ -12,27 +12,27 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each, hash};
 use crate::state::Direction;
-use crate::version::has_security;
+use crate::version::has_security_rules;
 
 /// Records a change in the audit log.
-pub(crate) fn audit(books: &mut Draft<'_>, reason: &str, change: Row) -> Result<()> {
-    let index = books.entry.index;
+pub(crate) fn audit(draft: &mut Draft<'_>, reason: &str, change: Row) -> Result<()> {
+    let index = draft.entry.index;
     let mut audit = row::Audit {
         index,
-        time_ms: books.time_ms,
-        author: books.author.to_owned(),
+        time_ms: draft.time_ms,
+        author: draft.author.to_owned(),
         reason: reason.to_owned(),
         change: Some(change),
         ..row::Audit::default()
     };
-    if has_security(books)? {
-        audit.author_id = books.author_id;
-        if let Some(mut first) = books.get(&key::audit(index))? {
+    if has_security_rules(draft)? {
+        audit.author_id = draft.author_id;
+        if let Some(mut first) = draft.get(&key::audit(index))? {
             first.more.push(row::Audit { change: audit.change, ..row::Audit::default() });
             audit = first;
         }
     }
-    books.put(key::audit(index), &audit);
+    draft.put(key::audit(index), &audit);
     Ok(())
 }
 
@@ -60,7 +60,7 @@ pub enum Change {
     Branding(row::BrandingChanged),
     Paused,
     Resumed,
-    TokenMade {
+    TokenCreated {
         miner: String,
         label: String,
     },
@@ -177,7 +177,7 @@ impl LedgerView<'_> {
     /// Returns audit entries below log index `before`, newest first.
     pub fn audits(&self, before: Option<u64>, limit: usize) -> Result<Vec<Audit>> {
         let range = key::audits_below(before.unwrap_or(u64::MAX));
-        self.page_back(range, limit, |_, audit| {
+        self.page_rev(range, limit, |_, audit| {
             let change = |change: Option<Row>| read(change.ok_or_else(|| damaged("audit"))?);
             let more = audit.more.into_iter().map(|further| change(further.change));
             Ok(Audit {
@@ -240,14 +240,15 @@ impl LedgerView<'_> {
     }
 }
 
-#[expect(clippy::too_many_lines, reason = "one arm for each kind of change")]
 fn read(change: Row) -> Result<Change> {
     Ok(match change {
         Row::Settings(settings) => Change::Settings(Box::new(settings)),
         Row::BrandingChanged(change) => Change::Branding(change),
         Row::Paused(true) => Change::Paused,
         Row::Paused(false) => Change::Resumed,
-        Row::TokenMade(made) => Change::TokenMade { miner: made.miner, label: made.label },
+        Row::TokenMade(created) => {
+            Change::TokenCreated { miner: created.miner, label: created.label }
+        }
         Row::TokenRevoked(revoked) => {
             Change::TokenRevoked { miner: revoked.miner, label: revoked.label }
         }

@@ -19,70 +19,70 @@ pub use ip_network::{IpNetwork, parse_ip};
 
 use raftpool_proto::ledger as row;
 
-use crate::arithmetic::take;
+use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::check::{check_names, check_reason, invalid};
 use crate::command::{BanWorker, LiftBan};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::record::{damaged, keys};
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
 /// Maximum number of concurrent worker bans.
 pub const BANS_MAX: u64 = 10_000;
 /// Number of slots reserved for workers with accepted work. Names cost nothing, so made-up names
 /// must not be able to fill the table and shield established workers from bans.
-pub const BANS_OF_KNOWN_WORKERS: u64 = 1_000;
+pub const BANS_RESERVED_FOR_KNOWN_WORKERS: u64 = 1_000;
 /// Maximum ban duration: one year.
 pub const BAN_MS_MAX: u64 = 366 * 86_400_000;
 
 /// Maximum number of expired bans that one command removes.
-const CLEANED_MAX: usize = 16;
+const EXPIRED_REMOVED_MAX: usize = 16;
 
-pub(crate) fn ban(books: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome, Stop> {
+pub(crate) fn ban(draft: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome, CommandError> {
     let BanWorker { miner, worker, reason, until_ms } = command;
-    check_names(books, miner, worker)?;
+    check_names(draft, miner, worker)?;
     check_reason(reason)?;
-    check_expiry(books, *until_ms)?;
-    clean(books)?;
+    check_expiry(draft, *until_ms)?;
+    remove_expired(draft)?;
     let own = key::ban(miner, worker);
-    match books.get(&own)? {
-        Some(present) if present.until_ms >= *until_ms => return Ok(Outcome::Done),
-        Some(present) => books.delete(key::ban_end(present.until_ms, miner, worker)),
-        None => take_place(books, miner, worker)?,
+    match draft.get(&own)? {
+        Some(existing) if existing.until_ms >= *until_ms => return Ok(Outcome::Done),
+        Some(existing) => draft.delete(key::ban_end(existing.until_ms, miner, worker)),
+        None => reserve_slot(draft, miner, worker)?,
     }
     let record = row::Ban {
         miner: miner.clone(),
         worker: worker.clone(),
         reason: reason.clone(),
         network: String::new(),
-        since_ms: books.time_ms,
+        since_ms: draft.time_ms,
         until_ms: *until_ms,
-        author: books.author.to_owned(),
+        author: draft.author.to_owned(),
     };
-    books.put(own, &record);
-    books.put_mark(key::ban_end(*until_ms, miner, worker));
-    note_change(books)?;
+    draft.put(own, &record);
+    draft.put_mark(key::ban_end(*until_ms, miner, worker));
+    mark_changed(draft)?;
     Ok(Outcome::Done)
 }
 
-pub(crate) fn lift(books: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, Stop> {
+pub(crate) fn lift(draft: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, CommandError> {
     let LiftBan { miner, worker, reason } = command;
-    check_names(books, miner, worker)?;
+    check_names(draft, miner, worker)?;
     check_reason(reason)?;
-    let present = books.get(&key::ban(miner, worker))?;
-    let Some(present) = present.filter(|ban| ban.until_ms > books.time_ms) else {
+    let existing = draft.get(&key::ban(miner, worker))?;
+    let Some(existing) = existing.filter(|ban| ban.until_ms > draft.time_ms) else {
         let (miner, worker) = (miner.clone(), worker.clone());
         return Err(Rejection::NotBanned { miner, worker }.into());
     };
-    remove(books, &present)?;
-    note_change(books)?;
-    audit(books, reason, row::audit::Change::BanLifted(command.clone()))?;
+    remove(draft, &existing)?;
+    mark_changed(draft)?;
+    audit(draft, reason, row::audit::Change::BanLifted(command.clone()))?;
     Ok(Outcome::Done)
 }
 
-fn check_expiry(books: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
-    let now_ms = books.time_ms;
+fn check_expiry(draft: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
+    let now_ms = draft.time_ms;
     if until_ms <= now_ms {
         let problem = format!("must be later than the current ledger time ({now_ms})");
         return Err(invalid("until_ms", problem));
@@ -94,15 +94,15 @@ fn check_expiry(books: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
 }
 
 /// Increments the ban count, or rejects the ban if no slot is free.
-fn take_place(books: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), Stop> {
-    let is_known = books.get(&key::worker(miner, worker))?.is_some_and(|worker| worker.shares > 0);
-    let places = match is_known {
+fn reserve_slot(draft: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), CommandError> {
+    let is_known = draft.get(&key::worker(miner, worker))?.is_some_and(|worker| worker.shares > 0);
+    let limit = match is_known {
         true => BANS_MAX,
-        false => BANS_MAX - BANS_OF_KNOWN_WORKERS,
+        false => BANS_MAX - BANS_RESERVED_FOR_KNOWN_WORKERS,
     };
-    books.change(key::bans_head(), |head| {
-        if head.count >= places {
-            return Err(Rejection::BansFull { places }.into());
+    draft.change(key::bans_head(), |head| {
+        if head.count >= limit {
+            return Err(Rejection::BansFull { limit }.into());
         }
         head.count += 1;
         Ok(())
@@ -110,29 +110,29 @@ fn take_place(books: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), St
 }
 
 /// Removes up to [`EXPIRED_REMOVED_MAX`] expired bans.
-fn clean(books: &mut Draft<'_>) -> Result<(), Stop> {
-    let over = key::ban_ends_until(books.time_ms);
-    for end in keys(books.state(), over, CLEANED_MAX)? {
-        let ban = books.get(&key::ban_of_end(&end))?;
+fn remove_expired(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let expired = key::ban_ends_until(draft.time_ms);
+    for end in keys(draft.state(), expired, EXPIRED_REMOVED_MAX)? {
+        let ban = draft.get(&key::ban_from_expiry_key(&end))?;
         let ban = ban.ok_or_else(|| damaged("ban expiry"))?;
-        remove(books, &ban)?;
+        remove(draft, &ban)?;
     }
     Ok(())
 }
 
-fn remove(books: &mut Draft<'_>, ban: &row::Ban) -> Result<(), Stop> {
-    books.delete(key::ban(&ban.miner, &ban.worker));
-    books.delete(key::ban_end(ban.until_ms, &ban.miner, &ban.worker));
-    books.change(key::bans_head(), |head| {
-        head.count = take(head.count, 1, "number of bans")?;
+fn remove(draft: &mut Draft<'_>, ban: &row::Ban) -> Result<(), CommandError> {
+    draft.delete(key::ban(&ban.miner, &ban.worker));
+    draft.delete(key::ban_end(ban.until_ms, &ban.miner, &ban.worker));
+    draft.change(key::bans_head(), |head| {
+        head.count = subtract(head.count, 1, "number of bans")?;
         Ok(())
     })
 }
 
 /// Signals to nodes that they must reload the bans.
-fn note_change(books: &mut Draft<'_>) -> Result<(), Stop> {
-    let index = books.entry.index;
-    books.change(key::bans_head(), |head| {
+fn mark_changed(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let index = draft.entry.index;
+    draft.change(key::bans_head(), |head| {
         head.changed_index = index;
         Ok(())
     })

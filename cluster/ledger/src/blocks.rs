@@ -1,17 +1,17 @@
 //! Records found blocks, together with the miners' weights at that moment.
 
+mod delay;
 mod effort;
-mod given_up;
-mod lateness;
-pub(crate) mod parts;
+mod orphans;
+pub(crate) mod rewards;
 pub mod settlement;
 pub(crate) mod verify;
 pub(crate) mod view;
 pub mod weights;
 
+pub use delay::{BlockDelays, BlockOutcomes, DELAY_BLOCKS_MAX, DELAY_CLASSES, delay_class};
 pub use effort::RecentEffort;
-pub(crate) use given_up::{orphan, reopen};
-pub use lateness::{Fate, LATENESS_BLOCKS_MAX, LATENESS_CLASSES, Lateness, lateness_class};
+pub(crate) use orphans::{orphan, reopen};
 pub(crate) use settlement::{distribute, settle};
 
 use raftpool_proto::ledger as row;
@@ -22,13 +22,13 @@ use crate::blocks::weights::BLOCKS_KEPT;
 use crate::check::{check_hash, invalid};
 use crate::command::{Account, RecordBlock, Scheme, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
-use crate::notices::events;
-use crate::record::wide_bytes;
+use crate::notifications::events;
+use crate::record::encode_u128;
 use crate::settings::fee_bps;
-use crate::shares::schemes::{Booked, Desk};
+use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::{self, score};
-use crate::stop::Stop;
 use crate::{Outcome, key, strays};
 
 /// Records a found block and the share that found it.
@@ -36,66 +36,69 @@ use crate::{Outcome, key, strays};
 /// A block is too valuable to be subject to the rules for new work, so it is recorded even if its
 /// scheme is no longer offered.
 pub(crate) fn record(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &RecordBlock,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_hash("hash", &command.hash)?;
-    if books.get(&key::block_number(&command.hash))?.is_some() {
+    if draft.get(&key::block_number(&command.hash))?.is_some() {
         return Ok(Outcome::Done);
     }
     let Some(share) = &command.share else {
         return Err(invalid("share", "is missing").into());
     };
-    let mut desk = Desk::new(settings);
-    let work = score::check(books, share)?;
-    let booked = desk.admit_finder(books, work)?;
-    desk.close(books);
-    shares::book(books, settings, &[booked])?;
+    let mut selector = SchemeSelector::new(settings);
+    let work = score::check(draft, share)?;
+    let admitted = selector.admit_finder(draft, work)?;
+    selector.close(draft);
+    shares::credit_work(draft, settings, &[admitted])?;
 
-    let (number, effort_score) = books.change(key::totals(), |totals| {
+    let (number, effort_score) = draft.change(key::totals(), |totals| {
         totals.blocks = add(totals.blocks, 1, "number of blocks")?;
         Ok((totals.blocks, std::mem::take(&mut totals.round_score)))
     })?;
-    let weights_total = match booked.scheme {
+    let weights_total = match admitted.scheme {
         Scheme::Solo | Scheme::Pps | Scheme::Fpps => 0,
-        Scheme::Unspecified | Scheme::Pplns => weights::freeze(books, number, booked.work.miner)?,
+        Scheme::Unspecified | Scheme::Pplns => weights::freeze(draft, number, admitted.work.miner)?,
     };
     let block = row::Block {
         number,
         effort_score,
-        weights_total: wide_bytes(weights_total),
-        found_at_ms: books.time_ms,
-        fee_bps: fee_bps(settings, booked.scheme),
+        weights_total: encode_u128(weights_total),
+        found_at_ms: draft.time_ms,
+        fee_bps: fee_bps(settings, admitted.scheme),
         donation_bps: settings.donation_bps,
-        ..new_row(command, booked)
+        ..new_row(command, admitted)
     };
-    store_maturing(books, &block)?;
-    events::block_found(books, &block)?;
+    store_maturing(draft, &block)?;
+    events::block_found(draft, &block)?;
     Ok(Outcome::Done)
 }
 
 /// Stores a block that awaits settlement.
-pub(crate) fn store_maturing(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
+pub(crate) fn store_maturing(
+    draft: &mut Draft<'_>,
+    block: &row::Block,
+) -> Result<(), CommandError> {
     let number = block.number;
     let reference = row::Reference { number };
-    books.put(key::block(number), block);
-    books.put(key::block_number(&block.hash), &reference);
-    books.put(key::block_maturing(number), &reference);
-    expect(books, block)?;
-    forget_old_weights(books, number)?;
-    strays::forget(books, &block.hash)
+    draft.put(key::block(number), block);
+    draft.put(key::block_number(&block.hash), &reference);
+    draft.put(key::block_maturing(number), &reference);
+    record_expected_reward(draft, block)?;
+    expire_old_weights(draft, number)?;
+    strays::remove_by_hash(draft, &block.hash)
 }
 
-fn new_row(command: &RecordBlock, booked: Booked<'_>) -> row::Block {
-    let Booked { work, scheme, .. } = booked;
+fn new_row(command: &RecordBlock, admitted: AdmittedShare<'_>) -> row::Block {
+    let AdmittedShare { work, scheme, .. } = admitted;
     row::Block {
         hash: command.hash.clone(),
         height: command.height,
         miner: work.miner.to_owned(),
         worker: work.worker.to_owned(),
         scheme: scheme.into(),
-        network_difficulty: wide_bytes(work.network_difficulty),
+        network_difficulty: encode_u128(work.network_difficulty),
         heights_late: command.heights_late,
         node_id: command.node_id,
         expected_atomic: work.expected_reward_atomic,
@@ -104,19 +107,19 @@ fn new_row(command: &RecordBlock, booked: Booked<'_>) -> row::Block {
 }
 
 /// Records the block's expected reward, which stays immature until the block is final.
-fn expect(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
-    books.begin_entry(EntryKind::BlockFound, Subject::Block(block.number), "");
-    books.transfer(Account::Expected, Account::Immature, block.expected_atomic)
+fn record_expected_reward(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {
+    draft.begin_entry(EntryKind::BlockFound, Subject::Block(block.number), "");
+    draft.transfer(Account::Expected, Account::Immature, block.expected_atomic)
 }
 
 /// Expires the weights of the block that now has enough newer blocks. If that block is not final
 /// yet, its weights expire when it becomes final.
-fn forget_old_weights(books: &mut Draft<'_>, newest: u64) -> Result<(), Stop> {
+fn expire_old_weights(draft: &mut Draft<'_>, newest: u64) -> Result<(), CommandError> {
     let Some(old) = newest.checked_sub(BLOCKS_KEPT) else {
         return Ok(());
     };
-    match books.get(&key::block(old))? {
-        Some(block) if is_done(&block) => weights::expire(books, &block),
+    match draft.get(&key::block(old))? {
+        Some(block) if is_done(&block) => weights::expire(draft, &block),
         _ => Ok(()),
     }
 }

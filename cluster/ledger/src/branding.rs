@@ -16,8 +16,8 @@ use crate::check::check_reason;
 use crate::coin::CoinId;
 use crate::command::SetBranding;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::Key;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
 /// Returns the headline of a coin's home page, or an empty string if none is set.
@@ -29,18 +29,18 @@ pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
     headline.map_or("", String::as_str)
 }
 
-pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, Stop> {
+pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     rules::check(command)?;
     let before = ledger.get_or_default(&key::branding())?;
     let mut after = before.clone();
-    for (field, given) in [
+    for (field, value) in [
         (&mut after.name, &command.name),
         (&mut after.accent_colour, &command.accent_colour),
         (&mut after.announcement, &command.announcement),
     ] {
-        if let Some(given) = given {
-            field.clone_from(given);
+        if let Some(value) = value {
+            field.clone_from(value);
         }
     }
     if let Some(headline) = &command.headline {

@@ -2,9 +2,9 @@
 
 use crate::Rejection;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::record::hash;
-use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::has_correction_rules;
 
 /// Maximum length of a miner's address.
 pub const ADDRESS_BYTES_MAX: usize = 512;
@@ -16,11 +16,11 @@ pub const WORKER_BYTES_MAX: usize = 128;
 pub const REASON_BYTES_MAX: usize = 500;
 
 pub(crate) fn check_address(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     field: &'static str,
     address: &str,
-) -> Result<(), Stop> {
-    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !has_corrections(books)? {
+) -> Result<(), CommandError> {
+    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !has_correction_rules(draft)? {
         return Ok(check_short_address(field, address)?);
     }
     match address.len() {
@@ -48,8 +48,12 @@ pub(crate) fn check_reason(reason: &str) -> Result<(), Rejection> {
     }
 }
 
-pub(crate) fn check_names(books: &Draft<'_>, miner: &str, worker: &str) -> Result<(), Stop> {
-    check_address(books, "miner", miner)?;
+pub(crate) fn check_names(
+    draft: &Draft<'_>,
+    miner: &str,
+    worker: &str,
+) -> Result<(), CommandError> {
+    check_address(draft, "miner", miner)?;
     if worker.len() > WORKER_BYTES_MAX {
         return Err(invalid("worker", "must be at most 128 bytes long").into());
     }

@@ -72,9 +72,7 @@ impl Leadership {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClusterEvent {
     /// All entries up to `index` have been applied.
-    Applied {
-        index: u64,
-    },
+    Applied { index: u64 },
     /// The leader or term changed.
     Leadership(Leadership),
 }
@@ -115,12 +113,12 @@ pub fn read<T: Send>(
     query: impl FnOnce(&dyn StateRead) -> Result<T, StateError> + Send,
 ) -> Result<T, ReadError> {
     let mut query = Some(query);
-    let mut answer = None;
+    let mut result = None;
     cluster.read(&mut |state| {
         if let Some(query) = query.take() {
-            answer = Some(query(state)?);
+            result = Some(query(state)?);
         }
         Ok(())
     })?;
-    answer.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))
+    result.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))
 }

@@ -6,12 +6,12 @@ use crate::command::Settings;
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
 use crate::draft::Draft;
-use crate::stop::Stop;
-use crate::version::known::COMMAND_VERSION;
+use crate::error::CommandError;
+use crate::version::supported::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, UserRejection, archive, bans, beginning, blocks, incentives, key, network,
-    notices, operators, owners, payouts, price, rewind, sales, settings, shares, strays, sweep,
-    terms, tokens, users, version,
+    Outcome, Rejection, UserRejection, archive, bans, blocks, incentives, key, miner_settings,
+    network, notifications, operators, owners, payouts, price, restore, rewind, sales, settings,
+    shares, strays, sweep, tokens, users, version,
 };
 
 /// Generates the lookup and dispatch functions from the command table.
@@ -20,7 +20,7 @@ use crate::{
 /// name, its required version and its handler. A row may also require later versions conditionally,
 /// because an older release would drop a field that it does not know.
 macro_rules! commands {
-    (($books:ident, $settings:ident, $command:ident) $(
+    (($draft:ident, $settings:ident, $command:ident) $(
         $kind:ident $(($reason:ident))? $name:literal
         $version:literal $(, $later:literal if $is_set:expr)* => $apply:expr;
     )*) => {
@@ -57,10 +57,10 @@ macro_rules! commands {
         }
 
         fn apply(
-            $books: &mut Draft<'_>,
+            $draft: &mut Draft<'_>,
             $settings: &Settings,
             body: &Body,
-        ) -> Result<Outcome, Stop> {
+        ) -> Result<Outcome, CommandError> {
             match body {
                 $(Body::$kind($command) => $apply,)*
             }
@@ -79,7 +79,7 @@ macro_rules! first {
     };
 }
 
-commands! { (books, settings, command)
+commands! { (draft, settings, command)
     ChangeSettings(reason) "change_settings" 1,
         3 if command.settings.as_ref().is_some_and(settings::needs_version_3),
         5 if command.replaces.is_some(),
@@ -87,133 +87,133 @@ commands! { (books, settings, command)
         8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
         10 if command.settings.as_ref().is_some_and(archive::is_configured),
         11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
-        settings::change(books, command);
+        settings::change(draft, command);
     // This command raises the version, so its proposer checks with every member instead.
-    FinalizeVersion(reason) "finalize_version" 2 => version::finalize(books, command);
-    BeginAnew(reason) "begin_anew" 3 => beginning::begin(books, command);
-    RewindTime(reason) "rewind_time" 5 => rewind::rewind(books, command);
+    FinalizeVersion(reason) "finalize_version" 2 => version::finalize(draft, command);
+    BeginAnew(reason) "begin_anew" 3 => restore::begin(draft, command);
+    RewindTime(reason) "rewind_time" 5 => rewind::rewind(draft, command);
     AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
         11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
-        crate::coin::registry::add(books, command);
-    MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(books, settings, command);
+        crate::coin::registry::add(draft, command);
+    MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(draft, settings, command);
     SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
-        crate::branding::set(books, command);
+        crate::branding::set(draft, command);
 
     CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
-        shares::credit(books, settings, command);
+        shares::credit(draft, settings, command);
     RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code) =>
-        blocks::record(books, settings, command);
+        blocks::record(draft, settings, command);
     // An older release would not record who confirmed a block, or why.
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
-        blocks::settle(books, settings, command);
-    DistributeBlock "distribute_block" 1 => blocks::distribute(books, settings, command);
-    OrphanBlock(reason) "orphan_block" 1, 4 if command.is_manual => blocks::orphan(books, command);
-    ReopenBlock(reason) "reopen_block" 1 => blocks::reopen(books, command);
-    ReportBlock "report_block" 1 => strays::report(books, command);
-    AcknowledgeBlock(reason) "acknowledge_block" 1 => strays::acknowledge(books, command);
-    AdoptBlock(reason) "adopt_block" 4 => strays::adoption::adopt(books, settings, command);
-    PublishNetworkSample "publish_network_sample" 1 => network::publish(books, command);
-    SetPrice(reason) "set_price" 8 => price::set(books, command);
+        blocks::settle(draft, settings, command);
+    DistributeBlock "distribute_block" 1 => blocks::distribute(draft, settings, command);
+    OrphanBlock(reason) "orphan_block" 1, 4 if command.is_manual => blocks::orphan(draft, command);
+    ReopenBlock(reason) "reopen_block" 1 => blocks::reopen(draft, command);
+    ReportBlock "report_block" 1 => strays::report(draft, command);
+    AcknowledgeBlock(reason) "acknowledge_block" 1 => strays::acknowledge(draft, command);
+    AdoptBlock(reason) "adopt_block" 4 => strays::adoption::adopt(draft, settings, command);
+    PublishNetworkSample "publish_network_sample" 1 => network::publish(draft, command);
+    SetPrice(reason) "set_price" 8 => price::set(draft, command);
 
     ReservePayout "reserve_payout" 1, 9 if payouts::inputs::needs_version_9(command) =>
-        payouts::make_reservation(books, settings, command);
-    ApprovePayout(reason) "approve_payout" 1 => payouts::approve(books, command);
-    RejectPayout(reason) "reject_payout" 1 => payouts::reject(books, command);
-    SignPayout "sign_payout" 1, 9 if !command.coin_data.is_empty() => payouts::sign(books, command);
-    ConfirmPayout "confirm_payout" 1 => payouts::confirm(books, command);
+        payouts::reserve_payout(draft, settings, command);
+    ApprovePayout(reason) "approve_payout" 1 => payouts::approve(draft, command);
+    RejectPayout(reason) "reject_payout" 1 => payouts::reject(draft, command);
+    SignPayout "sign_payout" 1, 9 if !command.coin_data.is_empty() => payouts::sign(draft, command);
+    ConfirmPayout "confirm_payout" 1 => payouts::confirm(draft, command);
     ReleasePayout(reason) "release_payout" 1, 6 if command.is_manual =>
-        payouts::release(books, command);
-    AbandonPayout(reason) "abandon_payout" 1 => payouts::abandon(books, command);
+        payouts::release(draft, command);
+    AbandonPayout(reason) "abandon_payout" 1 => payouts::abandon(draft, command);
     // An older release would let payouts resume without a reconciliation.
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
-        payouts::pause(books, command);
+        payouts::pause(draft, command);
     ReconcilePayouts(reason) "reconcile_payouts" 2,
-        9 if command.spend.as_ref().is_some_and(payouts::inputs::is_of_version_9) =>
-        payouts::reconcile(books, settings, command);
+        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9) =>
+        payouts::reconcile(draft, settings, command);
     RecordWalletHistory "record_wallet_history" 12 =>
-        payouts::wallet_history::record(books, settings, command);
-    MoveFunds(reason) "move_funds" 1, 3 if funds::is_of_pot(command),
-        4 if funds::is_correction(command), 11 if funds::is_of_purchases(command) =>
-        funds::move_funds(books, settings, command);
-    ReverseMove(reason) "reverse_move" 4 => reversal::reverse(books, command);
-    PayFeeRecipients "pay_fee_recipients" 8 => pool_fees::pay_recipients(books, settings, command);
-    WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(books, settings, command);
-    ImportBalances(reason) "import_balances" 7 => opening::import(books, settings, command);
-    CreditMiners "credit_miners" 3 => incentives::run::step(since_3(books)?, settings, command);
-    SignPayee "sign_payee" 12 => incentives::consent::sign(books, command);
+        payouts::wallet_history::record(draft, settings, command);
+    MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),
+        4 if funds::is_correction(command), 11 if funds::moves_bought_coins(command) =>
+        funds::move_funds(draft, settings, command);
+    ReverseMove(reason) "reverse_move" 4 => reversal::reverse(draft, command);
+    PayFeeRecipients "pay_fee_recipients" 8 => pool_fees::pay_recipients(draft, settings, command);
+    WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(draft, settings, command);
+    ImportBalances(reason) "import_balances" 7 => opening::import(draft, settings, command);
+    CreditMiners "credit_miners" 3 => incentives::run::step(require_v3(draft)?, settings, command);
+    SignPayee "sign_payee" 12 => incentives::consent::sign(draft, command);
 
-    SealSegment "seal_segment" 10 => archive::segments::seal(books, command);
-    StoreSegment "store_segment" 10 => archive::segments::store(books, command);
-    PruneSegment "prune_segment" 10 => archive::prune::step(books, command);
-    DiscardSegment "discard_segment" 10 => archive::segments::discard(books, command);
+    SealSegment "seal_segment" 10 => archive::segments::seal(draft, command);
+    StoreSegment "store_segment" 10 => archive::segments::store(draft, command);
+    PruneSegment "prune_segment" 10 => archive::prune::step(draft, command);
+    DiscardSegment "discard_segment" 10 => archive::segments::discard(draft, command);
 
-    ReserveSale "reserve_sale" 11 => sales::reservation::reserve(books, settings, command);
-    ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(books, command);
-    AttemptSale "attempt_sale" 11 => sales::progress::attempt(books, command);
+    ReserveSale "reserve_sale" 11 => sales::reservation::reserve(draft, settings, command);
+    ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(draft, command);
+    AttemptSale "attempt_sale" 11 => sales::progress::attempt(draft, command);
     NoteSale(reason) "note_sale" 11, 12 if sales::progress::needs_version_12(command) =>
-        sales::progress::note(books, command);
-    SettleRefund(reason) "settle_refund" 12 => sales::refund::settle(books, settings, command);
-    ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(books, command);
-    RecordSale(reason) "record_sale" 11 => sales::restore::record(books, command);
-    PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(books, command);
-    ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(books, command);
-    WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(books, command);
-    ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(books, command);
-    SignDestination "sign_destination" 12 => sales::destination::sign(books, command);
+        sales::progress::record_result(draft, command);
+    SettleRefund(reason) "settle_refund" 12 => sales::refund::settle(draft, settings, command);
+    ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(draft, command);
+    RecordSale(reason) "record_sale" 11 => sales::restore::record(draft, command);
+    PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(draft, command);
+    ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(draft, command);
+    WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(draft, command);
+    ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(draft, command);
+    SignDestination "sign_destination" 12 => sales::destination::sign(draft, command);
 
-    HoldAddress(reason) "hold_address" 1 => terms::hold(books, command);
+    HoldAddress(reason) "hold_address" 1 => miner_settings::hold(draft, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
-        terms::prefer(books, settings, command);
-    OpenOwnerSession "open_owner_session" 1 => owners::open(books, command);
-    CloseOwnerSession "close_owner_session" 1 => owners::close(books, command);
+        miner_settings::prefer(draft, settings, command);
+    OpenOwnerSession "open_owner_session" 1 => owners::open(draft, command);
+    CloseOwnerSession "close_owner_session" 1 => owners::close(draft, command);
     ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty(),
         6 if command.evicts_account, 12 if command.removes_destination =>
-        owners::change(books, settings, command);
-    MakeToken(reason) "make_token" 1 => tokens::make(books, command);
-    RevokeToken(reason) "revoke_token" 1 => tokens::revoke(books, command);
-    RequireToken(reason) "require_token" 1 => tokens::require(books, command);
-    BanWorker(reason) "ban_worker" 1 => bans::ban(books, command);
-    LiftBan(reason) "lift_ban" 1 => bans::lift(books, command);
-    ImposeBan(reason) "impose_ban" 8 => bans::broad::impose(books, command);
-    LiftBroadBan(reason) "lift_broad_ban" 8 => bans::broad::lift(books, command);
+        owners::change(draft, settings, command);
+    MakeToken(reason) "make_token" 1 => tokens::create(draft, command);
+    RevokeToken(reason) "revoke_token" 1 => tokens::revoke(draft, command);
+    RequireToken(reason) "require_token" 1 => tokens::require(draft, command);
+    BanWorker(reason) "ban_worker" 1 => bans::ban(draft, command);
+    LiftBan(reason) "lift_ban" 1 => bans::lift(draft, command);
+    ImposeBan(reason) "impose_ban" 8 => bans::broad::impose(draft, command);
+    LiftBroadBan(reason) "lift_broad_ban" 8 => bans::broad::lift(draft, command);
 
-    RegisterUser "register_user" 3 => users::register(since_3(books)?, settings, command);
+    RegisterUser "register_user" 3 => users::register(require_v3(draft)?, settings, command);
     LogIn "log_in" 3, 6 if command.proof.as_ref().is_some_and(|it| it.source.is_some()) =>
-        users::log_in(since_3(books)?, command);
+        users::log_in(require_v3(draft)?, command);
     NoteFailedLogIn "note_failed_log_in" 3, 6 if command.source.is_some() =>
-        users::note_failure(since_3(books)?, command);
-    ResetPassword "reset_password" 3 => users::reset_password(since_3(books)?, command);
+        users::record_failure(require_v3(draft)?, command);
+    ResetPassword "reset_password" 3 => users::reset_password(require_v3(draft)?, command);
     ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command),
         12 if matches!(command.change, Some(crate::command::by_user::Change::SecureAndRemove(_))) =>
-        users::change(since_3(books)?, command);
-    CreateUser(reason) "create_user" 3 => operators::create(since_3(books)?, command);
+        users::change(require_v3(draft)?, command);
+    CreateUser(reason) "create_user" 3 => operators::create(require_v3(draft)?, command);
     ManageUser(reason) "manage_user" 3, 12 if matches!(command.action, Some(Action::ConfirmPayee(_))) =>
-        operators::manage(since_3(books)?, command);
+        operators::manage(require_v3(draft)?, command);
     ChangeInvitation(reason) "change_invitation" 8 =>
-        operators::invitations::change(since_3(books)?, command);
+        operators::invitations::change(require_v3(draft)?, command);
     AcceptInvitation "accept_invitation" 8 =>
-        operators::invitations::accept(since_3(books)?, command);
-    ByOperator "by_operator" 3 => operators::act(since_3(books)?, settings, command);
-    Reseal "reseal" 6 => users::reseal::reseal(since_3(books)?, command);
-    Sweep "sweep" 3 => sweep::sweep(since_3(books)?, command);
+        operators::invitations::accept(require_v3(draft)?, command);
+    ByOperator "by_operator" 3 => operators::run_as_operator(require_v3(draft)?, settings, command);
+    Reseal "reseal" 6 => users::reseal::reseal(require_v3(draft)?, command);
+    Sweep "sweep" 3 => sweep::sweep(require_v3(draft)?, command);
 
-    ConfirmContact "confirm_contact" 3 => notices::contacts::confirm(since_3(books)?, command);
-    Unsubscribe "unsubscribe" 3 => notices::contacts::unsubscribe(since_3(books)?, command);
-    CountMessage "count_message" 3 => notices::contacts::count_message(since_3(books)?, command);
-    RaiseNotices "raise_notices" 3 => notices::reports::raise(since_3(books)?, command);
-    ClaimNotices "claim_notices" 3 => notices::delivery::claim(since_3(books)?, command);
-    NoteNotices "note_notices" 3 => notices::delivery::note(since_3(books)?, command);
+    ConfirmContact "confirm_contact" 3 => notifications::contacts::confirm(require_v3(draft)?, command);
+    Unsubscribe "unsubscribe" 3 => notifications::contacts::unsubscribe(require_v3(draft)?, command);
+    CountMessage "count_message" 3 => notifications::contacts::count_message(require_v3(draft)?, command);
+    RaiseNotices "raise_notices" 3 => notifications::reports::raise(require_v3(draft)?, command);
+    ClaimNotices "claim_notices" 3 => notifications::delivery::claim(require_v3(draft)?, command);
+    NoteNotices "note_notices" 3 => notifications::delivery::record_results(require_v3(draft)?, command);
 }
 
 /// Returns the minimum version that the cluster must have finalized before a command may be
 /// proposed.
 pub fn version_needed(body: &Body) -> u32 {
-    own_version(body).max(carried(body).map_or(0, own_version))
+    own_version(body).max(inner_body(body).map_or(0, own_version))
 }
 
 /// Returns the coin under which a command runs. Pool-wide commands always run under the default
 /// coin, which holds the pool-wide settings and their audit log.
-pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
+pub(crate) fn coin_for(body: &Body, requested: CoinId) -> CoinId {
     match body {
         Body::FinalizeVersion(_)
         | Body::BeginAnew(_)
@@ -225,12 +225,12 @@ pub(crate) fn coin_for(body: &Body, named: CoinId) -> CoinId {
         | Body::ManageUser(_)
         | Body::ChangeInvitation(_)
         | Body::AcceptInvitation(_) => CoinId::DEFAULT,
-        _ => named,
+        _ => requested,
     }
 }
 
 /// Returns the command wrapped in a `ByOperator`.
-fn carried(body: &Body) -> Option<&Body> {
+fn inner_body(body: &Body) -> Option<&Body> {
     match body {
         Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
         _ => None,
@@ -239,16 +239,16 @@ fn carried(body: &Body) -> Option<&Body> {
 
 /// Rejects the command unless version 3, which introduced users, is finalized. Older commands have
 /// extra effects when users exist, so there must be none while an older release can be a member.
-fn since_3<'b, 'a>(books: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, Stop> {
-    match version::is_finalized(books, 3)? {
-        true => Ok(books),
+fn require_v3<'b, 'a>(draft: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, CommandError> {
+    match version::is_finalized(draft, 3)? {
+        true => Ok(draft),
         false => Err(UserRejection::NotFinalized.into()),
     }
 }
 
 /// Returns the reason of a command, or of the command wrapped in a `ByOperator`.
 pub(crate) fn reason(body: &Body) -> Option<&String> {
-    own_reason(carried(body).unwrap_or(body))
+    own_reason(inner_body(body).unwrap_or(body))
 }
 
 pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
@@ -262,24 +262,24 @@ const _: () =
     assert!(NEWEST == COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
 
 const fn newest(versions: &[u32]) -> u32 {
-    let (mut newest, mut place) = (0, 0);
-    while place < versions.len() {
-        if versions[place] > newest {
-            newest = versions[place];
+    let (mut newest, mut index) = (0, 0);
+    while index < versions.len() {
+        if versions[index] > newest {
+            newest = versions[index];
         }
-        place += 1;
+        index += 1;
     }
     newest
 }
 
 /// Dispatches a command to its handler. Until the pool has settings, only the bootstrap commands,
 /// which set the version and the settings, are accepted.
-pub(crate) fn run(books: &mut Draft<'_>, body: &Body) -> Result<Outcome, Stop> {
-    let is_founding = matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_));
-    let settings = match books.get(&key::settings())? {
-        None if !is_founding => return Err(Rejection::NoSettings.into()),
+pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, CommandError> {
+    let is_bootstrap = matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_));
+    let settings = match draft.get(&key::settings())? {
+        None if !is_bootstrap => return Err(Rejection::NoSettings.into()),
         settings => settings.unwrap_or_default(),
     };
-    payouts::approval::watch(books, &settings, body)?;
-    apply(books, &settings, body)
+    payouts::approval::watch(draft, &settings, body)?;
+    apply(draft, &settings, body)
 }

@@ -3,12 +3,12 @@
 use raftpool_proto::ledger::Reference;
 
 use crate::coin::{CoinId, CoinParams, CoinState};
+use crate::error::{CommandError, EntryContext};
 use crate::journal::Journal;
 use crate::key::{Key, Mark, Range};
 use crate::reader::LedgerView;
 use crate::record::{self, Record};
 use crate::state::{Changes, Overlay};
-use crate::stop::{EntryContext, Stop};
 use crate::{Rejection, StateError, StateRead, invariant};
 
 /// The ledger with the uncommitted changes of one command.
@@ -35,7 +35,7 @@ impl<'a> Draft<'a> {
         entry: EntryContext,
         time_ms: u64,
         author: &'a str,
-    ) -> Result<Self, Stop> {
+    ) -> Result<Self, CommandError> {
         let coin = LedgerView::new(base).coin_params()?;
         Ok(Self {
             state: Overlay::new(base),
@@ -49,7 +49,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Writes the journal and checks the coin's totals.
-    pub(crate) fn close(&mut self) -> Result<(), Stop> {
+    pub(crate) fn close(&mut self) -> Result<(), CommandError> {
         self.close_journal()?;
         Ok(invariant::check_totals(self.state(), &self.coin)?)
     }
@@ -60,8 +60,8 @@ impl<'a> Draft<'a> {
     pub(crate) fn in_coin<T>(
         &mut self,
         coin: CoinId,
-        work: impl FnOnce(&mut Draft<'_>) -> Result<T, Stop>,
-    ) -> Result<T, Stop> {
+        work: impl FnOnce(&mut Draft<'_>) -> Result<T, CommandError>,
+    ) -> Result<T, CommandError> {
         if coin == self.coin.id {
             return work(self);
         }
@@ -78,8 +78,8 @@ impl<'a> Draft<'a> {
     /// Runs `work` on the records of every coin.
     pub(crate) fn in_each_coin(
         &mut self,
-        mut work: impl FnMut(&mut Draft<'_>) -> Result<(), Stop>,
-    ) -> Result<(), Stop> {
+        mut work: impl FnMut(&mut Draft<'_>) -> Result<(), CommandError>,
+    ) -> Result<(), CommandError> {
         let coins = self.view().coins()?;
         for coin in coins {
             self.in_coin(coin.params.id, &mut work)?;
@@ -126,8 +126,8 @@ impl<'a> Draft<'a> {
         after: Vec<Key<Reference>>,
     ) {
         for key in after {
-            match before.iter().position(|known| *known == key) {
-                Some(place) => drop(before.swap_remove(place)),
+            match before.iter().position(|existing| *existing == key) {
+                Some(position) => drop(before.swap_remove(position)),
                 None => self.put(key, &Reference { number }),
             }
         }
@@ -151,8 +151,8 @@ impl<'a> Draft<'a> {
     pub(crate) fn change<R: Record, T>(
         &mut self,
         key: Key<R>,
-        change: impl FnOnce(&mut R) -> Result<T, Stop>,
-    ) -> Result<T, Stop> {
+        change: impl FnOnce(&mut R) -> Result<T, CommandError>,
+    ) -> Result<T, CommandError> {
         let mut record = self.get_or_default(&key)?;
         let result = change(&mut record)?;
         self.put(key, &record);

@@ -13,8 +13,8 @@ use raftpool_proto::ledger::{self as row, User};
 
 use crate::command::{Group, Prefix};
 use crate::draft::Draft;
-use crate::notices::rules;
-use crate::stop::Stop;
+use crate::error::CommandError;
+use crate::notifications::rules;
 use crate::users::addresses::check_followed;
 use crate::users::check::{check_count, check_id, check_label, require};
 use crate::{UserRejection, key};
@@ -27,7 +27,7 @@ pub const PREFIXES_MAX: usize = 16;
 /// Returns the group with the longest prefix that matches a worker. On a tie, a prefix that
 /// specifies the address wins.
 pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
-    let fits = |prefix: &Prefix| {
+    let is_match = |prefix: &Prefix| {
         let start = worker.get(..prefix.text.len());
         start.is_some_and(|start| start.eq_ignore_ascii_case(&prefix.text))
             && (prefix.miner.is_empty() || prefix.miner == miner)
@@ -35,74 +35,82 @@ pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
     groups
         .iter()
         .flat_map(|group| group.prefixes.iter().map(|prefix| (group.id, prefix)))
-        .filter(|(_, prefix)| fits(prefix))
+        .filter(|(_, prefix)| is_match(prefix))
         .max_by_key(|(_, prefix)| (prefix.text.len(), !prefix.miner.is_empty()))
         .map(|(id, _)| id)
 }
 
-pub(crate) fn make(books: &mut Draft<'_>, user: &User, group: &Group) -> Result<(), Stop> {
-    let mut groups = books.view().groups(user.id)?;
+pub(crate) fn create(
+    draft: &mut Draft<'_>,
+    user: &User,
+    group: &Group,
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
     if groups.contains(group) {
         return Ok(());
     }
-    if place_of(&groups, group.id).is_ok() {
+    if group_position(&groups, group.id).is_ok() {
         return Err(UserRejection::Exists("group").into());
     }
     check_group(user, &groups, group)?;
     groups.push(group.clone());
     check_count("groups", groups.len(), GROUPS_MAX)?;
-    save(books, user.id, groups);
+    save(draft, user.id, groups);
     Ok(())
 }
 
-pub(crate) fn change(books: &mut Draft<'_>, user: &User, group: &Group) -> Result<(), Stop> {
-    let mut groups = books.view().groups(user.id)?;
-    let place = place_of(&groups, group.id)?;
+pub(crate) fn change(
+    draft: &mut Draft<'_>,
+    user: &User,
+    group: &Group,
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    let position = group_position(&groups, group.id)?;
     check_group(user, &groups, group)?;
-    groups[place] = group.clone();
-    save(books, user.id, groups);
+    groups[position] = group.clone();
+    save(draft, user.id, groups);
     Ok(())
 }
 
 /// Deletes a group. Its workers keep their names and fall back to prefix matching.
-pub(crate) fn delete(books: &mut Draft<'_>, user: &mut User, id: u64) -> Result<(), Stop> {
-    let mut groups = books.view().groups(user.id)?;
-    groups.remove(place_of(&groups, id)?);
-    save(books, user.id, groups);
+pub(crate) fn delete(draft: &mut Draft<'_>, user: &mut User, id: u64) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    groups.remove(group_position(&groups, id)?);
+    save(draft, user.id, groups);
     for address in user.addresses.clone() {
-        workers::change_all(books, user, &address.miner, |choice| {
+        workers::change_all(draft, user, &address.miner, |choice| {
             choice.group_id.take_if(|group| *group == id);
         })?;
     }
-    rules::forget(books, user.id, |rule| rule.group_id == id)
+    rules::remove_matching(draft, user.id, |rule| rule.group_id == id)
 }
 
-pub(crate) fn forget_address(
-    books: &mut Draft<'_>,
+pub(crate) fn remove_address(
+    draft: &mut Draft<'_>,
     user: &mut User,
     miner: &str,
-) -> Result<(), Stop> {
-    let mut groups = books.view().groups(user.id)?;
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
     for group in &mut groups {
         group.prefixes.retain(|prefix| prefix.miner != miner);
     }
-    save(books, user.id, groups);
-    workers::change_all(books, user, miner, |choice| *choice = row::WorkerChoice::default())
+    save(draft, user.id, groups);
+    workers::change_all(draft, user, miner, |choice| *choice = row::WorkerChoice::default())
 }
 
-pub(crate) fn forget_user(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
-    books.delete(key::groups(user.id));
+pub(crate) fn remove_user(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
+    draft.delete(key::groups(user.id));
     for address in &user.addresses {
-        books.delete_all(key::worker_choices(user.id, &address.miner))?;
+        draft.delete_all(key::worker_choices(user.id, &address.miner))?;
     }
     Ok(())
 }
 
-pub(crate) fn place_of(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
+pub(crate) fn group_position(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
     groups.iter().position(|group| group.id == id).ok_or(UserRejection::Unknown("group"))
 }
 
-fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Stop> {
+fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), CommandError> {
     check_id("id", group.id)?;
     check_label("name", &group.name)?;
     require(!group.name.trim().is_empty(), "name", "must not be empty")?;
@@ -128,9 +136,9 @@ fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Stop>
     Ok(())
 }
 
-fn save(books: &mut Draft<'_>, user_id: u64, groups: Vec<Group>) {
+fn save(draft: &mut Draft<'_>, user_id: u64, groups: Vec<Group>) {
     match groups.is_empty() {
-        true => books.delete(key::groups(user_id)),
-        false => books.put(key::groups(user_id), &row::Groups { groups }),
+        true => draft.delete(key::groups(user_id)),
+        false => draft.put(key::groups(user_id), &row::Groups { groups }),
     }
 }

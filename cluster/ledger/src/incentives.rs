@@ -16,7 +16,7 @@ pub(crate) mod reclaim;
 pub(crate) mod referrals;
 pub(crate) mod rules;
 pub(crate) mod run;
-mod standing;
+mod tier_metrics;
 pub(crate) mod verify;
 mod view;
 
@@ -27,5 +27,5 @@ pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Refe
 pub use referrals::{BINDING_DAYS, LOGIN_REFERRALS_VERSION, REFERRAL_DAYS};
 pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps, set_aside_bps};
 pub use run::MINERS_PER_STEP;
-pub use standing::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, Standing};
+pub use tier_metrics::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, TierMetrics};
 pub use view::{Bonus, BonusPart, CreditRun, NextBonus};

@@ -5,11 +5,11 @@
 
 use raftpool_proto::ledger as row;
 
-use crate::accounts::is_outer;
+use crate::accounts::is_external;
 use crate::coin::CoinParams;
 use crate::command::Account;
+use crate::error::{ApplyError, CommandError, EntryContext};
 use crate::record::load;
-use crate::stop::{ApplyError, EntryContext, Stop};
 use crate::{StateRead, key};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,7 +120,7 @@ pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), A
 /// Checks L1, L2, L5 and L8 on the running totals after a command is applied.
 pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(), ApplyError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
-    if let Some((id, detail)) = unbalanced(&accounts, coin) {
+    if let Some((id, detail)) = find_imbalance(&accounts, coin) {
         return Err(broken(id, detail));
     }
     let payouts = load(state, &key::payout_head())?.unwrap_or_default();
@@ -168,7 +168,7 @@ pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
 }
 
 /// Returns the violated invariant and a description if the accounts do not balance.
-pub(crate) fn unbalanced(
+pub(crate) fn find_imbalance(
     accounts: &row::Accounts,
     coin: &CoinParams,
 ) -> Option<(&'static str, String)> {
@@ -180,22 +180,22 @@ pub(crate) fn unbalanced(
         let account = Account::try_from(*number).unwrap_or_default();
         let is_wrong = match account {
             Account::Unspecified => true,
-            account if is_outer(account) => *amount > 0,
+            account if is_external(account) => *amount > 0,
             _ => *amount < 0,
         };
         if is_wrong {
             return Some(("L2", format!("account {account:?} ({number}) holds {amount}")));
         }
     }
-    let came_in = [Account::Income, Account::Deposits, Account::Reconciled];
-    let came_in: i128 = came_in.map(|outer| -amount(accounts, outer)).iter().sum();
-    (came_in > i128::from(coin.supply_max_atomic))
-        .then(|| ("L2", format!("total inflow {came_in} exceeds the maximum supply")))
+    let inflow = [Account::Income, Account::Deposits, Account::Reconciled];
+    let inflow: i128 = inflow.map(|external| -amount(accounts, external)).iter().sum();
+    (inflow > i128::from(coin.supply_max_atomic))
+        .then(|| ("L2", format!("total inflow {inflow} exceeds the maximum supply")))
 }
 
 /// Checks L7 after a miner is changed.
-pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop> {
-    let kept = [
+pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), CommandError> {
+    let held = [
         miner.balance_atomic,
         miner.in_flight_atomic,
         miner.paid_atomic,
@@ -203,12 +203,12 @@ pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop>
         miner.selling_atomic,
         miner.sold_atomic,
     ];
-    let kept: u128 = kept.into_iter().map(u128::from).sum();
-    if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == kept {
+    let held: u128 = held.into_iter().map(u128::from).sum();
+    if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == held {
         return Ok(());
     }
     let earned = miner.earned_atomic;
-    Err(broken("L7", format!("{address} earned {earned}, but its accounts hold {kept}")).into())
+    Err(broken("L7", format!("{address} earned {earned}, but its accounts hold {held}")).into())
 }
 
 #[cfg(test)]

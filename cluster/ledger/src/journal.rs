@@ -18,12 +18,12 @@ use row::EntryKind;
 use crate::arithmetic::{add, add_wide};
 use crate::command::Account;
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
 use crate::invariant::broken;
 use crate::key::{self, Key};
 use crate::miners::OpenMiner;
 use crate::payouts::moved;
-use crate::record::{wide, wide_bytes};
-use crate::stop::{ApplyError, Stop};
+use crate::record::{decode_u128, encode_u128};
 
 /// Period over which PPS and FPPS shares accumulate in one entry.
 const PAID_HOUR_MS: u64 = 3_600_000;
@@ -55,7 +55,11 @@ struct NewEntry {
 }
 
 /// Changes the miner's part of an account. Returns `false` if the account is not tracked per miner.
-fn change_own(open: &mut OpenMiner, account: Account, change: i64) -> Result<bool, ApplyError> {
+fn change_miner_amount(
+    open: &mut OpenMiner,
+    account: Account,
+    change: i64,
+) -> Result<bool, ApplyError> {
     let miner = &mut open.miner;
     let (own, change) = match account {
         Account::Mature => (&mut miner.balance_atomic, change),
@@ -98,7 +102,7 @@ impl Draft<'_> {
         from: Account,
         to: Account,
         amount_atomic: u64,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         if amount_atomic == 0 {
             return Ok(());
         }
@@ -121,13 +125,13 @@ impl Draft<'_> {
     ///
     /// Funds from other accounts add to the miner's earnings, and funds to other accounts reduce
     /// them.
-    pub(crate) fn transfer_of(
+    pub(crate) fn transfer_for(
         &mut self,
         open: &mut OpenMiner,
         from: Account,
         to: Account,
         amount_atomic: u64,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         if amount_atomic == 0 {
             return Ok(());
         }
@@ -136,7 +140,7 @@ impl Draft<'_> {
         let line = self.journal.line(open.miner.number);
         let mut earned = 0;
         for (account, change) in [(from, -amount), (to, amount)] {
-            if change_own(open, account, change)? {
+            if change_miner_amount(open, account, change)? {
                 post(&mut line.amounts, account, change)?;
                 earned += change;
             }
@@ -150,49 +154,49 @@ impl Draft<'_> {
 
     /// Transfers funds out of a miner's balance in an entry of a different kind, so that the
     /// preceding credit appears in full in the current entry.
-    pub(crate) fn transfer_apart(
+    pub(crate) fn transfer_separately(
         &mut self,
         kind: EntryKind,
         open: &mut OpenMiner,
         to: Account,
         amount_atomic: u64,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         let current = self.journal.current;
         self.begin_entry(kind, Subject::Pool, "");
-        self.transfer_of(open, Account::Mature, to, amount_atomic)?;
+        self.transfer_for(open, Account::Mature, to, amount_atomic)?;
         self.journal.current = current;
         Ok(())
     }
 
     /// Adds paid shares and their score to a miner's line.
-    pub(crate) fn note_paid_work(
+    pub(crate) fn record_paid_work(
         &mut self,
         number: u64,
         shares: u64,
         score: u128,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         let line = self.journal.line(number);
         line.shares = add(line.shares, shares, "paid shares")?;
-        let score = add_wide(wide(&line.score)?, score, "paid score")?;
-        line.score = wide_bytes(score);
+        let score = add_wide(decode_u128(&line.score)?, score, "paid score")?;
+        line.score = encode_u128(score);
         Ok(())
     }
 
     /// Adds a paid fee to a miner's line.
-    pub(crate) fn note_fee(&mut self, number: u64, fee_atomic: u64) {
+    pub(crate) fn record_fee(&mut self, number: u64, fee_atomic: u64) {
         let line = self.journal.line(number);
         line.fee_atomic = line.fee_atomic.saturating_add(fee_atomic);
     }
 
     /// Returns the absolute balance of an account.
-    pub(crate) fn account(&mut self, account: Account) -> Result<u64, Stop> {
+    pub(crate) fn account(&mut self, account: Account) -> Result<u64, CommandError> {
         self.load_accounts()?;
         let accounts = self.journal.accounts.get_or_insert_default();
         let amount = accounts.amounts.get(&account.into());
         Ok(amount.map_or(0, |amount| amount.unsigned_abs()))
     }
 
-    fn load_accounts(&mut self) -> Result<(), Stop> {
+    fn load_accounts(&mut self) -> Result<(), CommandError> {
         if self.journal.accounts.is_none() {
             self.journal.accounts = Some(self.get_or_default(&key::accounts())?);
         }
@@ -200,7 +204,7 @@ impl Draft<'_> {
     }
 
     /// Stores the command's transfers. Must be the last step of a command.
-    pub(crate) fn close_journal(&mut self) -> Result<(), Stop> {
+    pub(crate) fn close_journal(&mut self) -> Result<(), CommandError> {
         let journal = std::mem::take(&mut self.journal);
         if let Some(accounts) = &journal.accounts {
             self.put(key::accounts(), accounts);
@@ -214,7 +218,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    fn store_entry(&mut self, kind: EntryKind, draft: NewEntry) -> Result<(), Stop> {
+    fn store_entry(&mut self, kind: EntryKind, draft: NewEntry) -> Result<(), CommandError> {
         let index = match kind {
             EntryKind::WorkPaid => self.hourly_index(key::paid_hour())?,
             EntryKind::DebtRepaid => self.hourly_index(key::debt_hour())?,
@@ -222,20 +226,21 @@ impl Draft<'_> {
         };
         let key = key::journal_entry(index, kind);
         let entry = match self.get(&key)? {
-            Some(known) => known,
+            Some(existing) => existing,
             None => self.new_entry(index, &draft.entry),
         };
-        let entry = self.grown(entry, &draft.entry)?;
+        let entry = self.extend_entry(entry, &draft.entry)?;
         self.put(key, &entry);
         for (number, line) in draft.lines {
             let key = key::journal_line(index, kind, number);
-            let mut known = self.get_or_default(&key)?;
-            merge(&mut known.amounts, &line.amounts)?;
-            known.shares = add(known.shares, line.shares, "paid shares")?;
-            let score = add_wide(wide(&known.score)?, wide(&line.score)?, "paid score")?;
-            known.score = wide_bytes(score);
-            known.fee_atomic = known.fee_atomic.saturating_add(line.fee_atomic);
-            self.put(key, &known);
+            let mut existing = self.get_or_default(&key)?;
+            merge(&mut existing.amounts, &line.amounts)?;
+            existing.shares = add(existing.shares, line.shares, "paid shares")?;
+            let score =
+                add_wide(decode_u128(&existing.score)?, decode_u128(&line.score)?, "paid score")?;
+            existing.score = encode_u128(score);
+            existing.fee_atomic = existing.fee_atomic.saturating_add(line.fee_atomic);
+            self.put(key, &existing);
             self.put_mark(key::statement(number, index, kind));
         }
         Ok(())
@@ -265,11 +270,11 @@ impl Draft<'_> {
         }
     }
 
-    fn grown(
+    fn extend_entry(
         &self,
         mut entry: row::JournalEntry,
         draft: &row::JournalEntry,
-    ) -> Result<row::JournalEntry, Stop> {
+    ) -> Result<row::JournalEntry, CommandError> {
         merge(&mut entry.amounts, &draft.amounts)?;
         entry.last_index = self.entry.index;
         entry.last_time_ms = self.time_ms;
@@ -282,13 +287,13 @@ impl Draft<'_> {
     }
 
     /// Returns the log index of the current hour's entry.
-    fn hourly_index(&mut self, key: Key<row::PaidHour>) -> Result<u64, Stop> {
+    fn hourly_index(&mut self, key: Key<row::PaidHour>) -> Result<u64, CommandError> {
         let (hour, index) = (self.time_ms / PAID_HOUR_MS, self.entry.index);
-        self.change(key, |known| {
-            if known.index == 0 || known.hour != hour {
-                *known = row::PaidHour { hour, index };
+        self.change(key, |existing| {
+            if existing.index == 0 || existing.hour != hour {
+                *existing = row::PaidHour { hour, index };
             }
-            Ok(known.index)
+            Ok(existing.index)
         })
     }
 }

@@ -63,8 +63,8 @@ pub mod access;
 mod apply;
 pub mod coin;
 mod commands;
+mod error;
 mod outcome;
-mod stop;
 
 // Domain modules, ordered by the flow of funds.
 pub mod settings;
@@ -83,17 +83,17 @@ pub mod strays;
 mod accounts;
 pub mod incentives;
 mod journal;
+mod miner_settings;
 mod miners;
 mod payouts;
 pub mod sales;
-mod terms;
 
 pub mod archive;
 mod audits;
 pub mod bans;
-mod beginning;
 pub mod branding;
 pub mod owners;
+mod restore;
 mod rewind;
 pub mod tokens;
 pub mod version;
@@ -101,7 +101,7 @@ mod wallet_move;
 
 // User accounts. No share or payout depends on them.
 pub mod groups;
-pub mod notices;
+pub mod notifications;
 pub mod operators;
 mod quota;
 mod sweep;
@@ -133,16 +133,16 @@ pub use apply::{apply, compose};
 pub use blocks::{settlement, weights};
 pub use cluster::{Clock, Cluster};
 pub use commands::{command_name, version_needed};
+pub use error::{ApplyError, EntryContext};
 pub use outcome::{Outcome, Rejection};
 pub use raftpool_proto::command;
 pub use scan::Violation;
 pub use shares::schemes;
-pub use shares::score::SCORE_OF_A_BLOCK;
+pub use shares::score::BLOCK_SCORE;
 pub use state::{StateError, StateRead};
-pub use stop::{ApplyError, EntryContext};
 pub use users::rejection::UserRejection;
-pub use verify::{Checkpoint, Verified, verify, verify_from};
-pub use version::known::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
+pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
+pub use version::supported::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// Items used by the doctests of typed keys.

@@ -12,10 +12,10 @@ use raftpool_proto::ledger as row;
 use crate::arithmetic::add;
 use crate::command::Account;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::invariant;
 use crate::key::{self, Key, Mark};
 use crate::record::damaged;
-use crate::stop::Stop;
 
 /// A threshold that no balance reaches.
 pub(crate) const NEVER: u64 = u64::MAX;
@@ -25,32 +25,32 @@ pub(crate) struct OpenMiner {
     pub(crate) address: String,
     pub(crate) miner: row::Miner,
     /// The miner's balance index key when the record was opened.
-    listed_before: Option<Key<Mark>>,
+    old_index_key: Option<Key<Mark>>,
 }
 
 impl Draft<'_> {
     /// Opens a miner for modification. A new miner gets the next number.
-    pub(crate) fn open_miner(&mut self, address: &str) -> Result<OpenMiner, Stop> {
-        let known = self.get(&key::miner(address))?;
-        let miner = match known {
+    pub(crate) fn open_miner(&mut self, address: &str) -> Result<OpenMiner, CommandError> {
+        let existing = self.get(&key::miner(address))?;
+        let miner = match existing {
             Some(miner) => miner,
-            None => self.number_miner(address)?,
+            None => self.new_miner(address)?,
         };
         Ok(OpenMiner {
             address: address.to_owned(),
-            listed_before: listing(address, &miner),
+            old_index_key: balance_index_key(address, &miner),
             miner,
         })
     }
 
     /// Opens an existing miner by its number.
-    pub(crate) fn open_miner_of_number(&mut self, number: u64) -> Result<OpenMiner, Stop> {
-        let known = self.get(&key::miner_number(number))?;
-        let address = known.ok_or_else(|| damaged("miner number index"))?.address;
+    pub(crate) fn open_miner_by_number(&mut self, number: u64) -> Result<OpenMiner, CommandError> {
+        let existing = self.get(&key::miner_number(number))?;
+        let address = existing.ok_or_else(|| damaged("miner number index"))?.address;
         self.open_miner(&address)
     }
 
-    fn number_miner(&mut self, address: &str) -> Result<row::Miner, Stop> {
+    fn new_miner(&mut self, address: &str) -> Result<row::Miner, CommandError> {
         let number = self.change(key::totals(), |totals| {
             totals.miners = add(totals.miners, 1, "number of miners")?;
             Ok(totals.miners)
@@ -65,27 +65,27 @@ impl Draft<'_> {
         &mut self,
         open: &mut OpenMiner,
         amount_atomic: u64,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         let missing_atomic = amount_atomic.saturating_sub(open.miner.balance_atomic);
-        self.transfer_of(open, Account::Debt, Account::Mature, missing_atomic)
+        self.transfer_for(open, Account::Debt, Account::Mature, missing_atomic)
     }
 
     /// Stores a modified miner and updates the balance index. The balance repays debt first, so
     /// that no payout can take it.
-    pub(crate) fn close_miner(&mut self, mut open: OpenMiner) -> Result<(), Stop> {
+    pub(crate) fn close_miner(&mut self, mut open: OpenMiner) -> Result<(), CommandError> {
         let repaid_atomic = open.miner.debt_atomic.min(open.miner.balance_atomic);
         if repaid_atomic > 0 {
             let kind = row::EntryKind::DebtRepaid;
-            self.transfer_apart(kind, &mut open, Account::Debt, repaid_atomic)?;
+            self.transfer_separately(kind, &mut open, Account::Debt, repaid_atomic)?;
         }
-        let OpenMiner { address, miner, listed_before } = open;
+        let OpenMiner { address, miner, old_index_key } = open;
         invariant::check_miner(&address, &miner)?;
-        let listed = listing(&address, &miner);
-        if listed_before != listed {
-            if let Some(before) = listed_before {
+        let index_key = balance_index_key(&address, &miner);
+        if old_index_key != index_key {
+            if let Some(before) = old_index_key {
                 self.delete(before);
             }
-            if let Some(now) = listed {
+            if let Some(now) = index_key {
                 self.put_mark(now);
             }
         }
@@ -96,7 +96,7 @@ impl Draft<'_> {
 
 /// Returns a miner's key in the balance indexes, or `None` if the miner is not payable regardless
 /// of the pool's threshold.
-pub(crate) fn listing(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
+pub(crate) fn balance_index_key(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
     let balance = miner.balance_atomic;
     match miner.payable_from_atomic {
         _ if balance == 0 => None,

@@ -25,9 +25,9 @@ use crate::check::invalid;
 use crate::coin::CoinParams;
 use crate::command::PublishNetworkSample;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::record::{each, load};
 use crate::state::Direction;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, StateRead, key};
 
 /// Maximum number of samples kept, in case they are shorter than usual.
@@ -36,7 +36,7 @@ pub const NETWORK_SAMPLES_KEPT: u64 = 1_440;
 pub const SAMPLE_BLOCKS_MAX: u64 = 1_440;
 
 /// One in this many samples is dropped from each end.
-const TRIMMED: usize = 10;
+const TRIM_DIVISOR: usize = 10;
 
 /// Returns the published average fees per block, or 0 if there is no sample.
 pub(crate) fn average_fees_atomic(state: &dyn StateRead) -> Result<u64, StateError> {
@@ -45,10 +45,10 @@ pub(crate) fn average_fees_atomic(state: &dyn StateRead) -> Result<u64, StateErr
 }
 
 pub(crate) fn publish(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &PublishNetworkSample,
-) -> Result<Outcome, Stop> {
-    check(command, &books.coin)?;
+) -> Result<Outcome, CommandError> {
+    check(command, &draft.coin)?;
     let sample = row::NetworkSample {
         first_topoheight: command.first_topoheight,
         last_topoheight: command.last_topoheight,
@@ -56,21 +56,21 @@ pub(crate) fn publish(
         rewards_atomic: command.rewards_atomic,
         fees_max_atomic: command.fees_max_atomic,
         unreadable_blocks: command.unreadable_blocks,
-        published_at_ms: books.time_ms,
+        published_at_ms: draft.time_ms,
     };
-    let present = books.get(&key::network_fees())?;
-    match present {
+    let existing = draft.get(&key::network_fees())?;
+    match existing {
         None if command.unreadable_blocks != 0 => {
             return Err(invalid("unreadable_blocks", "must be 0 in the first sample").into());
         }
         None => {}
-        Some(fees) if !follows(books, &fees, &sample)? => {
+        Some(fees) if !is_next_sample(draft, &fees, &sample)? => {
             return Ok(Outcome::Done);
         }
         Some(_) => {}
     }
-    books.put(key::network_sample(sample.first_topoheight), &sample);
-    keep_newest(books)?;
+    draft.put(key::network_sample(sample.first_topoheight), &sample);
+    keep_newest(draft)?;
     Ok(Outcome::Done)
 }
 
@@ -103,43 +103,43 @@ fn check(sample: &PublishNetworkSample, coin: &CoinParams) -> Result<(), Rejecti
 }
 
 /// Returns `true` for the next sample and `false` for a duplicate. Rejects gaps and overlaps.
-fn follows(
-    books: &Draft<'_>,
+fn is_next_sample(
+    draft: &Draft<'_>,
     fees: &row::NetworkFees,
     sample: &row::NetworkSample,
-) -> Result<bool, Stop> {
-    let (given, expected) = (sample.first_topoheight, fees.last_topoheight.saturating_add(1));
-    match given.checked_sub(expected) {
+) -> Result<bool, CommandError> {
+    let (provided, expected) = (sample.first_topoheight, fees.last_topoheight.saturating_add(1));
+    match provided.checked_sub(expected) {
         Some(gap) if gap == sample.unreadable_blocks => Ok(true),
-        Some(_) => Err(Rejection::NetworkSampleGap { given, expected }.into()),
+        Some(_) => Err(Rejection::NetworkSampleGap { provided, expected }.into()),
         None => {
-            let known = books.get(&key::network_sample(given))?;
+            let known = draft.get(&key::network_sample(provided))?;
             let is_same = known.is_some_and(|known| {
                 let published_at_ms = sample.published_at_ms;
                 *sample == row::NetworkSample { published_at_ms, ..known }
             });
             match is_same {
                 true => Ok(false),
-                false => Err(Rejection::NetworkSampleOverlap { given, expected }.into()),
+                false => Err(Rejection::NetworkSampleOverlap { provided, expected }.into()),
             }
         }
     }
 }
 
 /// Drops the oldest samples that exceed the limits, and updates the summary.
-fn keep_newest(books: &mut Draft<'_>) -> Result<(), Stop> {
-    let mut kept = all(books.state())?;
-    let mut blocks: u64 = kept.iter().map(blocks_of).sum();
+fn keep_newest(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let mut kept = all(draft.state())?;
+    let mut blocks: u64 = kept.iter().map(block_count).sum();
     let mut dropped = 0;
-    let blocks_max = books.coin.network_blocks_kept;
+    let blocks_max = draft.coin.network_blocks_kept;
     while blocks > blocks_max || (kept.len() - dropped) as u64 > NETWORK_SAMPLES_KEPT {
         let oldest = &kept[dropped];
-        books.delete(key::network_sample(oldest.first_topoheight));
-        blocks -= blocks_of(oldest);
+        draft.delete(key::network_sample(oldest.first_topoheight));
+        blocks -= block_count(oldest);
         dropped += 1;
     }
     kept.drain(..dropped);
-    books.put(key::network_fees(), &summary(&kept));
+    draft.put(key::network_fees(), &summary(&kept));
     Ok(())
 }
 
@@ -157,13 +157,13 @@ pub(crate) fn all(state: &dyn StateRead) -> Result<Vec<row::NetworkSample>, Stat
 /// Summarizes samples, which must be ordered oldest first.
 pub(crate) fn summary(samples: &[row::NetworkSample]) -> row::NetworkFees {
     let counted = counted(samples);
-    let blocks: u64 = counted.iter().copied().map(blocks_of).sum();
+    let blocks: u64 = counted.iter().copied().map(block_count).sum();
     // At most 1,440 samples, each below 2^63.
     let fees: u128 = counted.iter().map(|sample| u128::from(sample.fees_atomic)).sum();
     row::NetworkFees {
         average_fees_atomic: average(fees, blocks),
         samples: samples.len() as u64,
-        blocks: samples.iter().map(blocks_of).sum(),
+        blocks: samples.iter().map(block_count).sum(),
         first_topoheight: samples.first().map_or(0, |sample| sample.first_topoheight),
         last_topoheight: samples.last().map_or(0, |sample| sample.last_topoheight),
     }
@@ -174,12 +174,12 @@ pub(crate) fn counted(samples: &[row::NetworkSample]) -> Vec<&row::NetworkSample
     let mut sorted: Vec<&row::NetworkSample> = samples.iter().collect();
     sorted.sort_by(|one, other| {
         // Cross-multiply to compare the means without dividing.
-        let left = u128::from(one.fees_atomic) * u128::from(blocks_of(other));
-        let right = u128::from(other.fees_atomic) * u128::from(blocks_of(one));
+        let left = u128::from(one.fees_atomic) * u128::from(block_count(other));
+        let right = u128::from(other.fees_atomic) * u128::from(block_count(one));
         left.cmp(&right).then(one.first_topoheight.cmp(&other.first_topoheight))
     });
-    let left_out = sorted.len() / TRIMMED;
-    sorted[left_out..sorted.len() - left_out].to_vec()
+    let trimmed = sorted.len() / TRIM_DIVISOR;
+    sorted[trimmed..sorted.len() - trimmed].to_vec()
 }
 
 fn average(fees: u128, blocks: u64) -> u64 {
@@ -188,6 +188,6 @@ fn average(fees: u128, blocks: u64) -> u64 {
     u64::try_from(average).unwrap_or(u64::MAX)
 }
 
-pub(crate) fn blocks_of(sample: &row::NetworkSample) -> u64 {
+pub(crate) fn block_count(sample: &row::NetworkSample) -> u64 {
     sample.last_topoheight - sample.first_topoheight + 1
 }

@@ -13,7 +13,7 @@ pub use crate::names::role_name;
 pub use invitations::{INVITATION_TIME_MS, INVITATIONS_MAX};
 pub(crate) use limits::delay_first_factor;
 pub use manage::{OPERATORS_MAX, action_name};
-pub(crate) use manage::{create, keep, manage};
+pub(crate) use manage::{audit_user_action, create, manage};
 
 use raftpool_proto::ledger::{self as row, User};
 
@@ -23,19 +23,19 @@ use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
 use crate::command::{ByOperator, Command, CredentialKind, Role, SecondFactorRule, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::moved::{is_cancellation, requires_two_approvals};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
-use crate::version::{has_security, is_finalized};
+use crate::version::{has_security_rules, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
 
 /// All roles, least privileged first.
 pub const ROLES: [Role; 5] = [Role::None, Role::Viewer, Role::Support, Role::Cashier, Role::Owner];
 
 /// Parses a role name, ignoring case.
-pub fn role_of_name(name: &str) -> Option<Role> {
+pub fn role_by_name(name: &str) -> Option<Role> {
     ROLES.into_iter().find(|role| role_name(*role).eq_ignore_ascii_case(name.trim()))
 }
 
@@ -45,7 +45,7 @@ pub fn by_operator(session_hash: &[u8], body: Body) -> Body {
 }
 
 /// Like [`by_operator`], but the command is rejected if the settings differ from `seen`.
-pub fn by_operator_seeing(session_hash: &[u8], seen: Settings, body: Body) -> Body {
+pub fn by_operator_if_unchanged(session_hash: &[u8], seen: Settings, body: Body) -> Body {
     wrap(session_hash, Some(Box::new(seen)), body)
 }
 
@@ -58,24 +58,24 @@ fn wrap(session_hash: &[u8], seen_settings: Option<Box<Settings>>, body: Body) -
     }))
 }
 
-pub(crate) fn act(
-    books: &mut Draft<'_>,
+pub(crate) fn run_as_operator(
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ByOperator,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let body = command.command.as_ref().and_then(|inner| inner.body.as_ref());
     let body = body.ok_or_else(|| invalid("command", "is missing"))?;
-    let (operator, session) = credentials::bearer(books, &command.session_hash)?;
+    let (operator, session) = credentials::bearer(draft, &command.session_hash)?;
     if session.kind() != CredentialKind::PanelSession {
-        return Err(UserRejection::SessionOver.into());
+        return Err(UserRejection::SessionExpired.into());
     }
-    let has_security = has_security(books)?;
-    let has_access_rules = is_finalized(books, ACCESS_VERSION)?;
+    let has_security = has_security_rules(draft)?;
+    let has_access_rules = is_finalized(draft, ACCESS_VERSION)?;
     // Nodes of an earlier version reject it for every role.
     if matches!(body, Body::SetPrice(_)) && !has_access_rules {
         return Err(UserRejection::SocketOnly.into());
     }
-    check_role(books, &operator, body)?;
+    check_role(draft, &operator, body)?;
     // Pausing payments is harmless and may be urgent.
     let is_pause = match body {
         Body::PausePayouts(pause) => pause.paused && has_security,
@@ -83,26 +83,26 @@ pub(crate) fn act(
         _ => false,
     };
     if !is_pause {
-        if !is_stepped_up(&session, books.time_ms) {
+        if !is_stepped_up(&session, draft.time_ms) {
             return Err(UserRejection::StepUpNeeded.into());
         }
-        check_second_factor(books, settings, &operator)?;
+        check_second_factor(draft, settings, &operator)?;
     }
-    if let Some(rejection) = books.view().panel_restriction(settings, body)? {
+    if let Some(rejection) = draft.view().panel_restriction(settings, body)? {
         return Err(rejection.into());
     }
-    books.author_id = operator.id;
-    require(books.author == operator.name, "author", "must be the name of the session's account")?;
+    draft.author_id = operator.id;
+    require(draft.author == operator.name, "author", "must be the name of the session's account")?;
     check_reason(commands::reason(body).map_or("", String::as_str))?;
-    let is_as_seen = command.seen_settings.as_deref().is_none_or(|seen| seen == settings);
-    require(is_as_seen, "settings", "were changed by someone else: reload them and try again")?;
-    store::save(books, &operator)?;
+    let is_unchanged = command.seen_settings.as_deref().is_none_or(|seen| seen == settings);
+    require(is_unchanged, "settings", "were changed by someone else: reload them and try again")?;
+    store::save(draft, &operator)?;
     if let Body::BanWorker(ban) = body {
-        audit(books, &ban.reason, row::audit::Change::WorkerBanned(ban.clone()))?;
+        audit(draft, &ban.reason, row::audit::Change::WorkerBanned(ban.clone()))?;
     }
-    let coin = commands::coin_for(body, books.coin.id);
+    let coin = commands::coin_for(body, draft.coin.id);
     let is_marking = has_access_rules && requires_two_approvals(settings) && !is_cancellation(body);
-    books.in_coin(coin, |draft| {
+    draft.in_coin(coin, |draft| {
         draft.journal.is_marking = is_marking;
         commands::run(draft, body)
     })
@@ -112,7 +112,7 @@ fn check_second_factor(
     ledger: &Draft<'_>,
     settings: &Settings,
     operator: &User,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     if !ledger.view().operators_need_second_factor(settings)? {
         Ok(())
     } else if !has_second_factor(operator) {
@@ -140,7 +140,7 @@ impl LedgerView<'_> {
     }
 }
 
-fn check_role(books: &Draft<'_>, operator: &User, body: &Body) -> Result<(), Stop> {
+fn check_role(draft: &Draft<'_>, operator: &User, body: &Body) -> Result<(), CommandError> {
     let at_least =
         |role| (operator.role() >= role).then_some(()).ok_or(UserRejection::RoleNeeded(role));
     at_least(role_needed(body).ok_or(UserRejection::SocketOnly)?)?;
@@ -148,7 +148,7 @@ fn check_role(books: &Draft<'_>, operator: &User, body: &Body) -> Result<(), Sto
         if command.user_id == operator.id {
             return Err(UserRejection::OwnAccount.into());
         }
-        if store::find(books, command.user_id)?.role() != Role::None {
+        if store::find(draft, command.user_id)?.role() != Role::None {
             at_least(Role::Owner)?;
         }
     }

@@ -11,7 +11,7 @@ pub enum Outcome {
         /// Number of credited shares.
         credited: u32,
         /// Position in the batch and reason of each rejected share.
-        refused: Vec<(u32, Rejection)>,
+        rejected: Vec<(u32, Rejection)>,
     },
     /// The batch was already applied, and nothing changed (guarantee P2). Some of its shares may
     /// have been rejected at that time.
@@ -48,10 +48,7 @@ pub enum Rejection {
     },
     /// The batch's sequence number is below the deduplication window.
     #[error("batch {sequence} of node {node_id} is older than the deduplication window")]
-    OldSequence {
-        node_id: u64,
-        sequence: u64,
-    },
+    OldSequence { node_id: u64, sequence: u64 },
     #[error("the pool has no settings yet")]
     NoSettings,
     #[error("coin {0} has not been added to this pool")]
@@ -62,11 +59,7 @@ pub enum Rejection {
     #[error("the reserve that funds {0} is currently exhausted, and PPLNS is not offered")]
     ReserveExhausted(&'static str),
     #[error("insufficient funds: {account} holds only {}", .currency.amount(*.held_atomic))]
-    InsufficientFunds {
-        account: &'static str,
-        held_atomic: u64,
-        currency: Currency,
-    },
+    InsufficientFunds { account: &'static str, held_atomic: u64, currency: Currency },
     #[error("block {0} is not settled, so there is no reward to distribute")]
     BlockNotSettled(String),
     #[error("block {0} is not recorded")]
@@ -81,23 +74,13 @@ pub enum Rejection {
     #[error("payout {0} is still open")]
     PayoutOpen(u64),
     /// The payout ID or nonce is not the next one.
-    #[error("payout {given} is out of order: expected {expected}")]
-    PayoutOutOfOrder {
-        given: u64,
-        expected: u64,
-    },
+    #[error("payout {provided} is out of order: expected {expected}")]
+    PayoutOutOfOrder { provided: u64, expected: u64 },
     #[error("the balance of {address} does not cover {}", .currency.amount(*.debit_atomic))]
-    InsufficientBalance {
-        address: String,
-        debit_atomic: u64,
-        currency: Currency,
-    },
+    InsufficientBalance { address: String, debit_atomic: u64, currency: Currency },
     /// The proposer was no longer the leader when the entry was written.
     #[error("proposed in term {proposed}, but written in term {written}")]
-    Fenced {
-        proposed: u64,
-        written: u64,
-    },
+    Fenced { proposed: u64, written: u64 },
     /// The payout has a signed variant that may have been sent, so it cannot be cancelled.
     #[error("payout {0} has a signed transaction that may have been sent")]
     PayoutSigned(u64),
@@ -106,56 +89,39 @@ pub enum Rejection {
     #[error("payouts are paused")]
     PayoutsPaused,
     /// The network or the pool's address cannot change.
-    #[error("{field} is {current} and cannot be changed to {given}")]
-    Fixed {
-        field: &'static str,
-        current: String,
-        given: String,
-    },
+    #[error("{field} is {current} and cannot be changed to {provided}")]
+    ImmutableSetting { field: &'static str, current: String, provided: String },
     #[error("the address has reached the limit of {tokens_max} tokens: revoke one first")]
-    TooManyTokens {
-        tokens_max: u64,
-    },
+    TooManyTokens { tokens_max: u64 },
     #[error("the address has no token {0}")]
     UnknownToken(String),
     /// The ban limit is reached. It is lower for workers without accepted work.
     #[error(
-        "the limit of {places} bans has been reached: lift some bans or wait for them to expire"
+        "the limit of {limit} bans has been reached: lift some bans or wait for them to expire"
     )]
     BansFull {
         /// The limit that applies to this ban.
-        places: u64,
+        limit: u64,
     },
     #[error("{0} is not banned")]
     NoBroadBan(String),
     #[error("worker \"{worker}\" of {miner} is not banned")]
-    NotBanned {
-        miner: String,
-        worker: String,
-    },
+    NotBanned { miner: String, worker: String },
     /// The sample does not start where the previous one ends.
     #[error(
-        "the sample starts at topoheight {given}, expected {expected}: publish the missing range, \
+        "the sample starts at topoheight {provided}, expected {expected}: publish the missing range, \
          or specify the number of blocks that no daemon can provide"
     )]
-    NetworkSampleGap {
-        given: u64,
-        expected: u64,
-    },
+    NetworkSampleGap { provided: u64, expected: u64 },
     /// The sample overlaps a published one.
     #[error(
-        "the sample starts at topoheight {given}, but all blocks below {expected} are already \
+        "the sample starts at topoheight {provided}, but all blocks below {expected} are already \
          published: continue from there"
     )]
-    NetworkSampleOverlap {
-        given: u64,
-        expected: u64,
-    },
+    NetworkSampleOverlap { provided: u64, expected: u64 },
     /// The stray block limit is reached, and none of the blocks is acknowledged.
-    #[error("the limit of {places} stray blocks has been reached: acknowledge some first")]
-    StrayBlocksFull {
-        places: u64,
-    },
+    #[error("the limit of {limit} stray blocks has been reached: acknowledge some first")]
+    StrayBlocksFull { limit: u64 },
     #[error("block {0} is not orphaned")]
     BlockNotOrphaned(String),
     #[error(
@@ -171,7 +137,7 @@ pub enum Rejection {
     UnknownMiner(String),
     /// The session is unknown, closed or expired.
     #[error("the session has expired: verify ownership of the address again")]
-    OwnerSessionOver,
+    OwnerSessionExpired,
     /// The signed challenge has already opened a session.
     #[error("this message has already been used: request a new one and sign it")]
     ChallengeUsed,
@@ -179,62 +145,41 @@ pub enum Rejection {
         "the address has reached the limit of {sessions_max} concurrent sessions: use an existing \
          session or wait for one to expire"
     )]
-    TooManyOwnerSessions {
-        sessions_max: u64,
-    },
+    TooManyOwnerSessions { sessions_max: u64 },
     #[error(
         "the limit of {changes_max} changes per address per day has been reached: try again after \
          midnight UTC"
     )]
-    TooManyOwnerChanges {
-        changes_max: u64,
-    },
+    TooManyOwnerChanges { changes_max: u64 },
     #[error(
         "the limit of {changes_max} changes per session has been reached: verify ownership of the \
          address again"
     )]
-    OwnerSessionUsedUp {
-        changes_max: u64,
-    },
+    OwnerSessionUsedUp { changes_max: u64 },
     #[error("{miner} has no recorded worker \"{worker}\"")]
-    UnknownWorker {
-        miner: String,
-        worker: String,
-    },
+    UnknownWorker { miner: String, worker: String },
     /// The address is on hold and cannot be a payee.
     #[error("{0} is on hold: exclude it, or lift the hold first")]
     AddressHeld(String),
     #[error(
         "a payout of {} would exceed the daily limit of {} ({} already used today): wait until \
          midnight UTC, or raise the limit",
-        .currency.amount(*.asked_atomic),
+        .currency.amount(*.requested_atomic),
         .currency.amount(*.limit_atomic),
-        .currency.amount(*.taken_atomic)
+        .currency.amount(*.used_atomic)
     )]
-    DailyLimit {
-        asked_atomic: u64,
-        taken_atomic: u64,
-        limit_atomic: u64,
-        currency: Currency,
-    },
+    DailyLimit { requested_atomic: u64, used_atomic: u64, limit_atomic: u64, currency: Currency },
     #[error("payout {0} is awaiting operator approval")]
     NotApproved(u64),
     /// The pool's fees do not cover its part of the network fee.
     #[error(
         "the pool's fee balance of {} does not cover a fee budget of {}",
         .currency.amount(*.pool_fees_atomic),
-        .currency.amount(*.asked_atomic)
+        .currency.amount(*.requested_atomic)
     )]
-    PoolFeesTooLow {
-        asked_atomic: u64,
-        pool_fees_atomic: u64,
-        currency: Currency,
-    },
-    #[error("command version {finalized} is finalized and cannot be lowered to {given}")]
-    VersionLowered {
-        given: u32,
-        finalized: u32,
-    },
+    PoolFeesTooLow { requested_atomic: u64, pool_fees_atomic: u64, currency: Currency },
+    #[error("command version {finalized} is finalized and cannot be lowered to {provided}")]
+    VersionLowered { provided: u32, finalized: u32 },
     /// The command is allowed only while payouts are paused.
     #[error("payouts are not paused: pause them first")]
     PayoutsNotPaused,

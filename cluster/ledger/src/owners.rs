@@ -23,9 +23,9 @@ use crate::command::{
     SecurityEvent, SetMinerPreferences, Settings, WorkerLabel,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::referrals;
-use crate::stop::Stop;
-use crate::terms::{self, check_known};
+use crate::miner_settings::{self, check_known};
 use crate::users::policy;
 use crate::version::is_finalized;
 use crate::{Outcome, Rejection, key, tokens, users};
@@ -47,7 +47,7 @@ pub const CHANGES_PER_SESSION_MAX: u64 = 200;
 /// sessions that can be open at once.
 pub const CHANGES_PER_DAY_MAX: u64 = (SESSIONS_MAX + 2) * CHANGES_PER_SESSION_MAX;
 /// The daily limit before version 3, when changes were not counted per session.
-const CHANGES_PER_DAY_BEFORE: u64 = 200;
+const LEGACY_CHANGES_PER_DAY_MAX: u64 = 200;
 /// Maximum length of a worker label.
 pub const LABEL_BYTES_MAX: usize = 64;
 
@@ -63,14 +63,17 @@ pub fn session_hash(session: &str) -> [u8; 32] {
 }
 
 /// Opens a session and removes expired ones.
-pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<Outcome, Stop> {
-    check_known(books, &command.miner)?;
+pub(crate) fn open(
+    draft: &mut Draft<'_>,
+    command: &OpenOwnerSession,
+) -> Result<Outcome, CommandError> {
+    check_known(draft, &command.miner)?;
     check_hash("session_hash", &command.session_hash)?;
     if command.challenge.len() != CHALLENGE_BYTES {
         return Err(invalid("challenge", "must be 16 bytes long").into());
     }
-    let mut owner = owner_of(books, &command.miner)?;
-    let now_ms = books.time_ms;
+    let mut owner = load_owner(draft, &command.miner)?;
+    let now_ms = draft.time_ms;
     owner.sessions.retain(|known| known.expires_at_ms > now_ms);
     let same = |known: &&row::OwnerSession| known.challenge == command.challenge;
     if let Some(known) = owner.sessions.iter().find(same) {
@@ -86,7 +89,7 @@ pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<
         let problem = format!("must be within one hour after the current ledger time ({now_ms})");
         return Err(invalid("expires_at_ms", problem).into());
     }
-    check_places(&owner, is_finalized(books, 3)?)?;
+    check_session_limit(&owner, is_finalized(draft, 3)?)?;
     owner.sessions.push(row::OwnerSession {
         hash: command.session_hash.clone(),
         challenge: command.challenge.clone(),
@@ -94,11 +97,11 @@ pub(crate) fn open(books: &mut Draft<'_>, command: &OpenOwnerSession) -> Result<
         is_closed: false,
         changes: 0,
     });
-    books.put(key::owner(&command.miner), &owner);
+    draft.put(key::owner(&command.miner), &owner);
     Ok(Outcome::Done)
 }
 
-fn check_places(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
+fn check_session_limit(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
     let (kept, open) = (
         owner.sessions.len() as u64,
         owner.sessions.iter().filter(|known| !known.is_closed).count() as u64,
@@ -124,15 +127,18 @@ pub(crate) fn close_all(owner: &mut row::Owner, now_ms: u64) -> bool {
 }
 
 /// Closes a session. Its challenge is kept until the session would have expired, to prevent reuse.
-pub(crate) fn close(books: &mut Draft<'_>, command: &CloseOwnerSession) -> Result<Outcome, Stop> {
-    let mut owner = owner_of(books, &command.miner)?;
-    if !is_open(&owner, &command.session_hash, books.time_ms) {
-        return Err(Rejection::OwnerSessionOver.into());
+pub(crate) fn close(
+    draft: &mut Draft<'_>,
+    command: &CloseOwnerSession,
+) -> Result<Outcome, CommandError> {
+    let mut owner = load_owner(draft, &command.miner)?;
+    if !is_open(&owner, &command.session_hash, draft.time_ms) {
+        return Err(Rejection::OwnerSessionExpired.into());
     }
     for session in &mut owner.sessions {
         session.is_closed |= session.hash == command.session_hash;
     }
-    books.put(key::owner(&command.miner), &owner);
+    draft.put(key::owner(&command.miner), &owner);
     Ok(Outcome::Done)
 }
 
@@ -141,7 +147,7 @@ pub(crate) fn use_challenge(
     ledger: &mut Draft<'_>,
     miner: &str,
     challenge: &[u8],
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let (miner, session_hash) = (miner.to_owned(), vec![0; 32]);
     let opening = OpenOwnerSession {
         miner: miner.clone(),
@@ -156,76 +162,81 @@ pub(crate) fn use_challenge(
 
 /// Applies an owner's changes atomically.
 pub(crate) fn change(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ChangeByOwner,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
-    users::addresses::check_coin(books, miner)?;
-    count(books, command)?;
-    users::terms_changes::record(books, command)?;
-    set_preferences(books, settings, command)?;
+    users::addresses::check_coin(draft, miner)?;
+    authorize_and_count(draft, command)?;
+    users::setting_changes::record(draft, command)?;
+    set_preferences(draft, settings, command)?;
     if let Some(is_required) = command.is_token_required {
         let rule = RequireToken { miner: miner.clone(), is_required, reason: REASON.into() };
-        tokens::require(books, &rule)?;
+        tokens::require(draft, &rule)?;
     }
     if let Some(label) = &command.label {
-        set_label(books, miner, label)?;
+        set_label(draft, miner, label)?;
     }
     if let Some(token) = &command.token {
         if token.miner != *miner {
             return Err(invalid("token", "must belong to the same address").into());
         }
         let token = MakeToken { reason: REASON.into(), ..(**token).clone() };
-        tokens::make(books, &token)?;
+        tokens::create(draft, &token)?;
     }
     if !command.referral_code.is_empty() {
-        referrals::bind(books, settings, miner, &command.referral_code)?;
+        referrals::bind(draft, settings, miner, &command.referral_code)?;
     }
     if !command.revoked_token_id.is_empty() {
         let token_id = command.revoked_token_id.clone();
         let revoke = RevokeToken { miner: miner.clone(), token_id, reason: REASON.into() };
-        tokens::revoke(books, &revoke)?;
+        tokens::revoke(draft, &revoke)?;
     }
-    if policy::changes_other_terms(command)
-        && let Some(user) = books.view().owning_user(miner)?
+    if policy::changes_other_settings(command)
+        && let Some(user) = draft.view().owning_user(miner)?
     {
-        let fact = policy::fact_of(SecurityEvent::TermsChanged, books.coin.id, miner, None);
-        policy::report(books, &user, fact)?;
+        let event = policy::address_security_payload(
+            SecurityEvent::TermsChanged,
+            draft.coin.id,
+            miner,
+            None,
+        );
+        policy::report(draft, &user, event)?;
     }
     if command.removes_destination {
-        crate::sales::destination::remove_by_owner(books, miner)?;
+        crate::sales::destination::remove_by_owner(draft, miner)?;
     }
     if command.evicts_account {
-        users::addresses::disown(books, miner, SecurityEvent::Evicted, false)?;
+        users::addresses::disown(draft, miner, SecurityEvent::Evicted, false)?;
     }
     Ok(Outcome::Done)
 }
 
 /// Counts a change. Rejects it if there is no open session or a change limit is reached.
-fn count(books: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), Stop> {
-    let mut owner = owner_of(books, &command.miner)?;
-    if !is_open(&owner, &command.session_hash, books.time_ms) {
+fn authorize_and_count(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
+    let mut owner = load_owner(draft, &command.miner)?;
+    if !is_open(&owner, &command.session_hash, draft.time_ms) {
         // A user account has a separate counter, so that it cannot exhaust the wallet holder's
         // limit.
-        users::addresses::count_owners_change(books, command)?;
+        users::addresses::authorize_owner_change(draft, command)?;
         if let Some(is_hidden) = command.is_hidden {
             owner.is_hidden = is_hidden;
-            books.put(key::owner(&command.miner), &owner);
+            draft.put(key::owner(&command.miner), &owner);
         }
         return Ok(());
     }
-    let day = books.time_ms / DAY_MS;
+    let day = draft.time_ms / DAY_MS;
     if owner.day != day {
         (owner.day, owner.changes) = (day, 0);
     }
-    let is_by_session = is_finalized(books, 3)?;
+    let is_by_session = is_finalized(draft, 3)?;
     if is_by_session {
-        count_of_session(&mut owner, &command.session_hash)?;
+        count_session_change(&mut owner, &command.session_hash)?;
     }
     let changes_max = match is_by_session {
         true => CHANGES_PER_DAY_MAX,
-        false => CHANGES_PER_DAY_BEFORE,
+        false => LEGACY_CHANGES_PER_DAY_MAX,
     };
     if owner.changes >= changes_max {
         return Err(Rejection::TooManyOwnerChanges { changes_max }.into());
@@ -234,14 +245,14 @@ fn count(books: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), Stop> {
     if let Some(is_hidden) = command.is_hidden {
         owner.is_hidden = is_hidden;
     }
-    books.put(key::owner(&command.miner), &owner);
+    draft.put(key::owner(&command.miner), &owner);
     Ok(())
 }
 
-fn count_of_session(owner: &mut row::Owner, session_hash: &[u8]) -> Result<(), Stop> {
+fn count_session_change(owner: &mut row::Owner, session_hash: &[u8]) -> Result<(), CommandError> {
     let mut sessions = owner.sessions.iter_mut();
     let Some(session) = sessions.find(|known| known.hash == session_hash) else {
-        return Err(Rejection::OwnerSessionOver.into());
+        return Err(Rejection::OwnerSessionExpired.into());
     };
     if session.changes >= CHANGES_PER_SESSION_MAX {
         let changes_max = CHANGES_PER_SESSION_MAX;
@@ -259,22 +270,22 @@ fn is_open(owner: &row::Owner, session_hash: &[u8], now_ms: u64) -> bool {
 /// constant-time: an attacker must guess the random token, and timing reveals only a prefix of its
 /// hash.
 pub(crate) fn expires_at_ms(owner: &row::Owner, hash: &[u8], now_ms: u64) -> Option<u64> {
-    let is_this = |known: &&row::OwnerSession| {
+    let is_match = |known: &&row::OwnerSession| {
         known.hash == hash && !known.is_closed && known.expires_at_ms > now_ms
     };
-    let session = owner.sessions.iter().find(is_this);
+    let session = owner.sessions.iter().find(is_match);
     session.map(|session| session.expires_at_ms)
 }
 
 fn set_preferences(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ChangeByOwner,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     if command.payout_threshold_atomic.is_none() && command.scheme.is_none() {
         return Ok(());
     }
-    let own = books.get_or_default(&key::preferences(&command.miner))?;
+    let own = draft.get_or_default(&key::preferences(&command.miner))?;
     let threshold_atomic = command.payout_threshold_atomic;
     let preferences = SetMinerPreferences {
         miner: command.miner.clone(),
@@ -282,30 +293,30 @@ fn set_preferences(
         scheme: command.scheme.unwrap_or(own.scheme),
         reason: REASON.into(),
     };
-    terms::prefer(books, settings, &preferences)?;
+    miner_settings::prefer(draft, settings, &preferences)?;
     Ok(())
 }
 
-fn set_label(books: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<(), Stop> {
+fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<(), CommandError> {
     let WorkerLabel { worker, label } = label;
     if label.len() > LABEL_BYTES_MAX || label.chars().any(char::is_control) {
         return Err(invalid("label", "must be one line of at most 64 bytes").into());
     }
-    tokens::check_plain(books, "label", label)?;
-    if books.get(&key::worker(miner, worker))?.is_none() {
+    tokens::check_plain(draft, "label", label)?;
+    if draft.get(&key::worker(miner, worker))?.is_none() {
         let (miner, worker) = (miner.to_owned(), worker.clone());
         return Err(Rejection::UnknownWorker { miner, worker }.into());
     }
     let label_key = key::label(miner, worker);
     match label.is_empty() {
-        true => books.delete(label_key),
-        false => books.put(label_key, &row::OwnLabel { label: label.clone() }),
+        true => draft.delete(label_key),
+        false => draft.put(label_key, &row::OwnLabel { label: label.clone() }),
     }
     Ok(())
 }
 
-fn owner_of(books: &Draft<'_>, miner: &str) -> Result<row::Owner, Stop> {
-    Ok(books.get_or_default(&key::owner(miner))?)
+fn load_owner(draft: &Draft<'_>, miner: &str) -> Result<row::Owner, CommandError> {
+    Ok(draft.get_or_default(&key::owner(miner))?)
 }
 
 #[cfg(test)]

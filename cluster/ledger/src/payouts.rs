@@ -15,7 +15,7 @@
 mod abandon;
 pub(crate) mod approval;
 mod confirm;
-mod day;
+mod daily_limit;
 pub(crate) mod fee_budget;
 pub(crate) mod inputs;
 mod late;
@@ -38,5 +38,5 @@ pub(crate) use open::check_term;
 pub(crate) use pause::{pause, pause_for};
 pub(crate) use reconcile::reconcile;
 pub(crate) use release::release;
-pub(crate) use reservation::make_reservation;
+pub(crate) use reservation::reserve_payout;
 pub(crate) use sign::sign;

@@ -14,9 +14,9 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{Price, PriceAction, SetPrice};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Outcome, Rejection, key};
 
@@ -43,7 +43,7 @@ pub fn is_currency(text: &str) -> bool {
 }
 
 /// Formats a price for messages, such as "0.05 USD".
-pub fn price_text(price: &Price) -> String {
+pub fn format_price(price: &Price) -> String {
     format!("{} {}", format_nano(price.price_nano), price.currency)
 }
 
@@ -112,18 +112,18 @@ impl LedgerView<'_> {
     }
 }
 
-pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, Stop> {
-    let before = books.get_or_default(&key::prices())?;
+pub(crate) fn set(draft: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, CommandError> {
+    let before = draft.get_or_default(&key::prices())?;
     let mut prices = before.clone();
     let action = command.action();
-    let keeps_history = is_finalized(books, ACCESS_VERSION)?;
+    let keeps_history = is_finalized(draft, ACCESS_VERSION)?;
     match action {
         PriceAction::Report => {
-            let price = checked(command, books.time_ms)?;
-            report(&mut prices, price, keeps_history.then_some(books.time_ms));
+            let price = validated_price(command, draft.time_ms)?;
+            report(&mut prices, price, keeps_history.then_some(draft.time_ms));
         }
-        PriceAction::Override => prices.manual = Some(checked(command, books.time_ms)?),
-        PriceAction::Accept => accept(&mut prices, checked(command, books.time_ms)?)?,
+        PriceAction::Override => prices.manual = Some(validated_price(command, draft.time_ms)?),
+        PriceAction::Accept => accept(&mut prices, validated_price(command, draft.time_ms)?)?,
         PriceAction::Clear => prices.manual = None,
         PriceAction::Unspecified => return Err(invalid("action", "must be specified").into()),
     }
@@ -138,7 +138,7 @@ pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
     if prices == before {
         return Ok(Outcome::Done);
     }
-    books.put(key::prices(), &prices);
+    draft.put(key::prices(), &prices);
     if action != PriceAction::Report {
         let change = SetPrice {
             action: command.action,
@@ -148,7 +148,7 @@ pub(crate) fn set(books: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
             },
             reason: String::new(),
         };
-        audit(books, &command.reason, row::audit::Change::PriceSet(change))?;
+        audit(draft, &command.reason, row::audit::Change::PriceSet(change))?;
     }
     Ok(Outcome::Done)
 }
@@ -186,7 +186,7 @@ fn report(prices: &mut Prices, price: Price, history_time_ms: Option<u64>) {
     let last = prices.feed.take();
     match (last, history_time_ms) {
         (Some(last), Some(now_ms)) if last.currency == price.currency => {
-            remember(&mut prices.replaced, last.price_nano, now_ms);
+            record_replaced(&mut prices.replaced, last.price_nano, now_ms);
         }
         _ => prices.replaced.clear(),
     }
@@ -194,7 +194,7 @@ fn report(prices: &mut Prices, price: Price, history_time_ms: Option<u64>) {
     prices.held = None;
 }
 
-fn remember(ranges: &mut Vec<row::PriceRange>, price_nano: u64, now_ms: u64) {
+fn record_replaced(ranges: &mut Vec<row::PriceRange>, price_nano: u64, now_ms: u64) {
     match ranges.last_mut() {
         Some(range) if now_ms.saturating_sub(range.from_ms) < RANGE_MS => {
             range.low_nano = range.low_nano.min(price_nano);
@@ -219,7 +219,7 @@ fn accept(prices: &mut Prices, price: Price) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn checked(command: &SetPrice, ledger_time_ms: u64) -> Result<Price, Rejection> {
+fn validated_price(command: &SetPrice, ledger_time_ms: u64) -> Result<Price, Rejection> {
     let Some(price) = &command.price else {
         return Err(invalid("price", "must be specified"));
     };

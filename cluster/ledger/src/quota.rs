@@ -1,7 +1,7 @@
 //! Cluster-wide daily quotas. Days are in UTC, by ledger time.
 
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 use crate::{UserRejection, key};
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
@@ -23,33 +23,33 @@ const fn quota(number: u64, max: u64, what: &'static str) -> Quota {
     Quota { number, max, what }
 }
 
-pub(crate) const USERS_OF_POOL: Quota = quota(1, 1_000, "new accounts");
-pub(crate) const USERS_OF_NETWORK: Quota = quota(2, 10, "new accounts per network");
+pub(crate) const USERS_PER_POOL: Quota = quota(1, 1_000, "new accounts");
+pub(crate) const USERS_PER_NETWORK: Quota = quota(2, 10, "new accounts per network");
 pub(crate) const CHANGES: Quota = quota(3, 2_000, "changes per account");
-pub(crate) const GUARDED_CHANGES: Quota = quota(4, 200, "security changes per account");
-pub(crate) const OWNERS_CHANGES: Quota = quota(5, 200, "address changes per account");
+pub(crate) const SECURITY_CHANGES: Quota = quota(4, 200, "security changes per account");
+pub(crate) const ADDRESS_CHANGES: Quota = quota(5, 200, "address changes per account");
 pub(crate) const CONFIRMATIONS: Quota = quota(6, 3, "verification messages per recipient");
 pub(crate) const RESETS: Quota = quota(7, 3, "password resets per email address");
-pub(crate) const MESSAGES_OF_USER: Quota =
+pub(crate) const MESSAGES_PER_USER: Quota =
     quota(8, 10, "verification and test messages per account");
-pub(crate) const MESSAGES_OF_NETWORK: Quota = quota(9, 30, "requested messages per network");
-pub(crate) const MESSAGES_OF_POOL: Quota =
+pub(crate) const MESSAGES_PER_NETWORK: Quota = quota(9, 30, "requested messages per network");
+pub(crate) const MESSAGES_PER_POOL: Quota =
     quota(10, 5_000, "verification and test messages across the pool");
-pub(crate) const SMS_OF_USER: Quota = quota(11, 5, "verification and test messages by SMS");
+pub(crate) const SMS_PER_USER: Quota = quota(11, 5, "verification and test messages by SMS");
 // Separate quotas keep one category of notifications from crowding out another.
-pub(crate) const NOTICES_OF_WORK: Quota = quota(12, 20, "worker notifications");
-pub(crate) const NOTICES_OF_MONEY: Quota = quota(13, 20, "payout and block notifications");
-pub(crate) const NOTICES_OF_SECURITY: Quota = quota(14, 20, "security notifications");
-pub(crate) const NOTICES_OF_ALARMS: Quota = quota(15, 200, "alarm notifications");
+pub(crate) const WORKER_NOTIFICATIONS: Quota = quota(12, 20, "worker notifications");
+pub(crate) const PAYOUT_NOTIFICATIONS: Quota = quota(13, 20, "payout and block notifications");
+pub(crate) const SECURITY_NOTIFICATIONS: Quota = quota(14, 20, "security notifications");
+pub(crate) const ALARM_NOTIFICATIONS: Quota = quota(15, 200, "alarm notifications");
 pub(crate) const LOCK_WARNINGS: Quota = quota(17, 1, "failed login warnings");
-pub(crate) const RESETS_OF_PERIOD: Quota = quota(18, 1, "additional resets in 20 minutes");
+pub(crate) const RESETS_PER_PERIOD: Quota = quota(18, 1, "additional resets in 20 minutes");
 // Separate quotas keep a stolen password from exhausting the wallet's allowance.
 pub(crate) const DESTINATIONS: Quota = quota(19, 20, "new payment destinations per account");
 pub(crate) const DESTINATION_SIGNATURES: Quota =
     quota(20, 100, "confirmed payment destinations per account");
 
 /// Returns the pool-wide SMS quota. The operator sets the limit, because SMS messages cost money.
-pub(crate) const fn sms_of_pool(max: u64) -> Quota {
+pub(crate) const fn sms_per_pool(max: u64) -> Quota {
     quota(16, max, "SMS messages across the pool")
 }
 
@@ -59,35 +59,39 @@ pub(crate) fn next_day_ms(now_ms: u64) -> u64 {
 }
 
 impl Quota {
-    pub(crate) fn at_most(self, max: u64) -> Self {
+    pub(crate) fn with_max(self, max: u64) -> Self {
         Self { max, ..self }
     }
 
     /// Consumes one unit of the quota, or rejects the command if it is exhausted.
-    pub(crate) fn take(self, books: &mut Draft<'_>, who: &[u8]) -> Result<(), Stop> {
-        if self.try_take(books, who)? {
+    pub(crate) fn take(self, draft: &mut Draft<'_>, subject: &[u8]) -> Result<(), CommandError> {
+        if self.try_take(draft, subject)? {
             return Ok(());
         }
         let Self { what, max, .. } = self;
-        let until_ms = next_day_ms(books.time_ms);
-        Err(UserRejection::TooOften { what, max, until_ms }.into())
+        let until_ms = next_day_ms(draft.time_ms);
+        Err(UserRejection::DailyLimitReached { what, max, until_ms }.into())
     }
 
     /// Returns the number of units consumed today.
-    pub(crate) fn used(self, books: &Draft<'_>, who: &[u8]) -> Result<u64, Stop> {
-        let key = key::count(books.time_ms / DAY_MS, self.number, who);
-        Ok(books.get_or_default(&key)?.count)
+    pub(crate) fn used(self, draft: &Draft<'_>, subject: &[u8]) -> Result<u64, CommandError> {
+        let key = key::count(draft.time_ms / DAY_MS, self.number, subject);
+        Ok(draft.get_or_default(&key)?.count)
     }
 
     /// Consumes one unit of the quota. Returns false if it is exhausted.
-    pub(crate) fn try_take(self, books: &mut Draft<'_>, who: &[u8]) -> Result<bool, Stop> {
-        let key = key::count(books.time_ms / DAY_MS, self.number, who);
-        let mut today = books.get_or_default(&key)?;
+    pub(crate) fn try_take(
+        self,
+        draft: &mut Draft<'_>,
+        subject: &[u8],
+    ) -> Result<bool, CommandError> {
+        let key = key::count(draft.time_ms / DAY_MS, self.number, subject);
+        let mut today = draft.get_or_default(&key)?;
         if today.count >= self.max {
             return Ok(false);
         }
         today.count += 1;
-        books.put(key, &today);
+        draft.put(key, &today);
         Ok(true)
     }
 }

@@ -70,7 +70,7 @@ impl<'a> LedgerView<'a> {
     }
 
     /// Reads up to `limit` records of a range in descending order.
-    pub(crate) fn page_back<R: Record, T>(
+    pub(crate) fn page_rev<R: Record, T>(
         &self,
         range: Range<R>,
         limit: usize,

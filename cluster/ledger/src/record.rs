@@ -65,7 +65,7 @@ pub(crate) fn keys<R>(
 ) -> Result<Vec<Key<R>>, StateError> {
     let mut keys = Vec::new();
     each_key(state, range, Direction::Ascending, |key| {
-        keys.push(Key::of(key.to_vec()));
+        keys.push(Key::from_bytes(key.to_vec()));
         match keys.len() < limit {
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),
@@ -104,7 +104,7 @@ pub(crate) fn page<R: Record, T>(
 }
 
 /// Decodes a big-endian `u128` field. An empty field is 0.
-pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
+pub(crate) fn decode_u128(bytes: &[u8]) -> Result<u128, StateError> {
     match bytes {
         [] => Ok(0),
         bytes => bytes.try_into().map(u128::from_be_bytes).map_err(|_| damaged("128-bit number")),
@@ -112,7 +112,7 @@ pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
 }
 
 /// Encodes a `u128` field as big-endian bytes, or as an empty field if it is 0.
-pub(crate) fn wide_bytes(number: u128) -> Vec<u8> {
+pub(crate) fn encode_u128(number: u128) -> Vec<u8> {
     if number == 0 { Vec::new() } else { number.to_be_bytes().to_vec() }
 }
 

@@ -18,11 +18,13 @@ use raftpool_proto::ledger as row;
 use crate::arithmetic::WHOLE_BPS;
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::rules::set_aside_bps;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
-use crate::reserve::ruin::{margin_per_million, required_atomic, ruin_per_million, swing};
-use crate::stop::Stop;
+use crate::reserve::ruin::{
+    margin_per_million, required_atomic, ruin_per_million, weighted_income,
+};
 use crate::{StateError, StateRead, key};
 
 pub use ruin::INCOMES_MIN;
@@ -73,15 +75,15 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
     let held = accounts.amounts.get(&Account::Reserve.into());
     let held_atomic = held.map_or(0, |held| held.unsigned_abs());
-    let state_of = load(state, &key::reserve())?.unwrap_or_default();
+    let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
     let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
     let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
-    let swing = swing(&incomes.amounts_atomic, state_of.expected_income_atomic);
+    let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
     let level = match required {
-        _ if state_of.is_exhausted && settings.pplns_offered => ReserveLevel::Exhausted,
-        _ if state_of.is_exhausted => ReserveLevel::Stopped,
+        _ if reserve_state.is_exhausted && settings.pplns_offered => ReserveLevel::Exhausted,
+        _ if reserve_state.is_exhausted => ReserveLevel::Stopped,
         Some(required) if u128::from(spendable) * 2 >= u128::from(required) * 3 => {
             ReserveLevel::Safe
         }
@@ -93,8 +95,8 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
             .map(|required| required.saturating_add(settings.reserve_floor_atomic)),
         ruin_per_million: ruin_per_million(spendable, swing, margin),
         level,
-        changed_at_ms: state_of.changed_at_ms,
-        expected_income_atomic: state_of.expected_income_atomic,
+        changed_at_ms: reserve_state.changed_at_ms,
+        expected_income_atomic: reserve_state.expected_income_atomic,
         blocks: u64::try_from(incomes.amounts_atomic.len()).unwrap_or(u64::MAX),
     })
 }
@@ -103,16 +105,16 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
 ///
 /// A reopened block was recorded with zero income when it was orphaned, so that entry is corrected
 /// instead.
-pub(crate) fn note_income(
-    books: &mut Draft<'_>,
+pub(crate) fn record_income(
+    draft: &mut Draft<'_>,
     block: &row::Block,
     amount_atomic: u64,
-) -> Result<(), Stop> {
-    let noted = (0, block.expected_atomic);
-    books.change(key::reserve_incomes(), |incomes| {
+) -> Result<(), CommandError> {
+    let placeholder = (0, block.expected_atomic);
+    draft.change(key::reserve_incomes(), |incomes| {
         let known = incomes.amounts_atomic.iter_mut();
         let mut known = known.zip(incomes.expected_atomic.iter().copied());
-        let known = known.rfind(|(amount, expected)| (**amount, *expected) == noted);
+        let known = known.rfind(|(amount, expected)| (**amount, *expected) == placeholder);
         if let Some((amount, _)) = known.filter(|_| block.is_reopened) {
             *amount = amount_atomic;
             return Ok(());

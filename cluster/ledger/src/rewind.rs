@@ -4,8 +4,8 @@
 //! amounts. A single command reads every timestamped record, which is acceptable for a rare repair.
 
 mod money;
-mod people;
 mod sales;
+mod user_records;
 mod work;
 
 use std::ops::ControlFlow;
@@ -16,40 +16,43 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::RewindTime;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::{Key, Range};
 use crate::record::{Record, each};
 use crate::state::Direction;
-use crate::stop::Stop;
 use crate::{Outcome, StateError, archive, key};
 
-pub(crate) fn rewind(books: &mut Draft<'_>, command: &RewindTime) -> Result<Outcome, Stop> {
+pub(crate) fn rewind(
+    ledger: &mut Draft<'_>,
+    command: &RewindTime,
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let now = Now(command.time_ms);
-    if now.0 == 0 || now.0 >= books.time_ms {
+    if now.0 == 0 || now.0 >= ledger.time_ms {
         return Err(invalid("time_ms", "must be earlier than the current ledger time").into());
     }
-    let by_ms = books.time_ms - now.0;
-    books.time_ms = now.0;
-    books.in_each_coin(|draft| rewind_coin(draft, now))?;
-    people::rewind_global(books, now)?;
-    rewrite_one(books, key::finalized_version(), |version| {
+    let by_ms = ledger.time_ms - now.0;
+    ledger.time_ms = now.0;
+    ledger.in_each_coin(|draft| rewind_coin(draft, now))?;
+    user_records::rewind_global(ledger, now)?;
+    rewrite_one(ledger, key::finalized_version(), |version| {
         now.cap(&mut version.time_ms);
     })?;
-    books.put(key::rewound(), &row::Reference { number: now.0 });
-    audit(books, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
+    ledger.put(key::rewound(), &row::Reference { number: now.0 });
+    audit(ledger, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
     Ok(Outcome::Done)
 }
 
-fn rewind_coin(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
-    archive::segments::check_rewind(books, now.0)?;
-    money::rewind(books, now)?;
-    sales::rewind(books, now)?;
-    work::rewind(books, now)?;
-    people::rewind(books, now)?;
-    rewrite(books, key::audits_below(u64::MAX), |audit| {
+fn rewind_coin(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
+    archive::segments::check_rewind(draft, now.0)?;
+    money::rewind(draft, now)?;
+    sales::rewind(draft, now)?;
+    work::rewind(draft, now)?;
+    user_records::rewind(draft, now)?;
+    rewrite(draft, key::audits_below(u64::MAX), |audit| {
         now.cap(&mut audit.time_ms);
     })?;
-    rewrite_one(books, key::beginning(), |restore| {
+    rewrite_one(draft, key::beginning(), |restore| {
         now.cap(&mut restore.time_ms);
         now.cap(&mut restore.kept_until_ms);
     })?;
@@ -88,17 +91,17 @@ struct Changed<R> {
 }
 
 /// Returns the records of a range that `change` modifies, without writing them.
-fn changed<R: Record + Clone + PartialEq>(
-    books: &Draft<'_>,
+fn collect_changes<R: Record + Clone + PartialEq>(
+    draft: &Draft<'_>,
     range: Range<R>,
     mut change: impl FnMut(&mut R),
 ) -> Result<Vec<Changed<R>>, StateError> {
     let mut found = Vec::new();
-    each(books.state(), range, Direction::Ascending, |key, before| {
+    each(draft.state(), range, Direction::Ascending, |key, before| {
         let mut after = before.clone();
         change(&mut after);
         if after != before {
-            let key = Key::of(key.to_vec());
+            let key = Key::from_bytes(key.to_vec());
             found.push(Changed { key, before, after });
         }
         Ok(ControlFlow::Continue(()))
@@ -108,24 +111,24 @@ fn changed<R: Record + Clone + PartialEq>(
 
 /// Applies `change` to a range in place. Only for records that are not indexed by time.
 fn rewrite<R: Record + Clone + PartialEq>(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     range: Range<R>,
     change: impl FnMut(&mut R),
 ) -> Result<(), StateError> {
-    for Changed { key, after, .. } in changed(books, range, change)? {
-        books.put(key, &after);
+    for Changed { key, after, .. } in collect_changes(draft, range, change)? {
+        draft.put(key, &after);
     }
     Ok(())
 }
 
 fn rewrite_one<R: Record>(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     key: Key<R>,
     change: impl FnOnce(&mut R),
 ) -> Result<(), StateError> {
-    if let Some(mut record) = books.get(&key)? {
+    if let Some(mut record) = draft.get(&key)? {
         change(&mut record);
-        books.put(key, &record);
+        draft.put(key, &record);
     }
     Ok(())
 }

@@ -22,12 +22,12 @@ pub(crate) mod verify;
 mod view;
 
 pub use destination::awaits_signature;
-pub use fiat::{WHOLE_CURRENCIES, fiat_decimals, fiat_text, fiat_value, parse_fiat};
+pub use fiat::{WHOLE_CURRENCIES, fiat_decimals, fiat_value, format_fiat, parse_fiat};
 pub use gateway::DIFFERENCES_MAX;
 pub use idempotency::key_prefix;
-pub use inherited::REVIEWED_MAX;
+pub use inherited::REVIEW_BATCH_MAX;
 pub use progress::{SaleStep, retry_window_ms};
-pub use quote::{NoSale, OPEN_SALES_MAX, Quote};
+pub use quote::{OPEN_SALES_MAX, Quote, SaleBlocker};
 pub use raftpool_proto::ledger::{Destination, Gateway, Refund, Sale};
 pub use refund::{refunded_minor, unsettled_refund};
 pub use settings::{are_terms_worse, highest_charge_bps};
@@ -39,7 +39,7 @@ use crate::audits::audit;
 use crate::check::invalid;
 use crate::command::{Provider, SaleState};
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 
 /// The command version that introduced sales.
 pub const SALES_VERSION: u32 = 11;
@@ -65,9 +65,9 @@ pub fn provider_title(provider: Provider) -> &'static str {
 }
 
 /// Parses a provider identifier, ignoring case.
-pub fn provider_of_name(name: &str) -> Option<Provider> {
-    let is_it = |it: &Provider| provider_name(*it).eq_ignore_ascii_case(name.trim());
-    PROVIDERS.into_iter().find(is_it)
+pub fn parse_provider(name: &str) -> Option<Provider> {
+    let has_name = |it: &Provider| provider_name(*it).eq_ignore_ascii_case(name.trim());
+    PROVIDERS.into_iter().find(has_name)
 }
 
 /// Returns the state's identifier in the API and the CLI.
@@ -95,7 +95,7 @@ pub fn awaits_approval(sale: &Sale) -> bool {
     sale.state() == SaleState::Reserved && sale.needs_approval && sale.approval.is_none()
 }
 
-fn known_provider(number: i32) -> Result<Provider, Rejection> {
+fn check_provider(number: i32) -> Result<Provider, Rejection> {
     let known = PROVIDERS.into_iter().find(|it| i32::from(*it) == number);
     known.ok_or_else(|| invalid("provider", "must be paypal or stripe"))
 }
@@ -105,7 +105,7 @@ fn record_audit(
     action: &str,
     summary: String,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let action = action.to_owned();
     let change = row::audit::Change::Gateway(row::GatewayAudit { action, summary });
     Ok(audit(ledger, reason, change)?)
@@ -113,7 +113,7 @@ fn record_audit(
 
 /// Describes a sale, such as "sale 7 (12.34 USD through PayPal)".
 fn describe(sale: &Sale) -> String {
-    let net = fiat_text(sale.net_minor, &sale.currency);
+    let net = format_fiat(sale.net_minor, &sale.currency);
     let provider = provider_title(sale.provider());
     format!("sale {} ({net} through {provider})", sale.id)
 }

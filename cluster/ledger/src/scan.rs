@@ -57,7 +57,7 @@ impl Scan<'_> {
     pub(crate) fn check_indexes(
         &mut self,
         indexes: impl IntoIterator<Item = Range<Reference>>,
-        wanted: Vec<(Key<Reference>, u64)>,
+        expected: Vec<(Key<Reference>, u64)>,
     ) -> Result<(), StateError> {
         let mut found = BTreeMap::new();
         for index in indexes {
@@ -66,9 +66,9 @@ impl Scan<'_> {
                 Ok(())
             })?;
         }
-        for (key, number) in wanted {
-            let what = || format!("index key {}", hex(key.as_bytes()));
-            self.check_equal("L10", what, found.remove(key.as_bytes()), Some(number));
+        for (key, number) in expected {
+            let label = || format!("index key {}", hex(key.as_bytes()));
+            self.check_equal("L10", label, found.remove(key.as_bytes()), Some(number));
         }
         for key in found.keys() {
             self.report("L10", format!("index key {} has no record", hex(key)));
@@ -84,15 +84,15 @@ impl Scan<'_> {
     pub(crate) fn check_equal<T: PartialEq + Debug>(
         &mut self,
         id: &'static str,
-        what: impl FnOnce() -> String,
-        kept: T,
+        label: impl FnOnce() -> String,
+        stored: T,
         found: T,
     ) {
-        if kept != found {
-            let what = what();
+        if stored != found {
+            let label = label();
             self.report(
                 id,
-                format!("{what}: the ledger has {kept:?}, but its records give {found:?}"),
+                format!("{label}: the ledger has {stored:?}, but its records give {found:?}"),
             );
         }
     }

@@ -16,9 +16,9 @@ use raftpool_proto::ledger as row;
 
 use crate::arithmetic::{add, add_wide};
 use crate::draft::Draft;
-use crate::record::{wide, wide_bytes};
+use crate::error::CommandError;
+use crate::record::{decode_u128, encode_u128};
 use crate::series::step::{FINEST, Owner};
-use crate::stop::Stop;
 use crate::{StateError, key};
 
 pub use step::Step;
@@ -43,46 +43,50 @@ pub(crate) type Rejects = BTreeMap<i32, u64>;
 
 /// Adds accepted and rejected shares to the running span, closing the previous span first if it has
 /// ended.
-pub(crate) fn book(
-    books: &mut Draft<'_>,
+pub(crate) fn record_work(
+    draft: &mut Draft<'_>,
     owner: Owner<'_>,
     running: &mut Option<row::RunningSpan>,
     work: Work,
     rejects: &Rejects,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let running = running.get_or_insert_default();
-    let number = FINEST.number_at(books.time_ms);
+    let number = FINEST.number_at(draft.time_ms);
     if running.number != number {
-        close(books, owner, running)?;
+        close(draft, owner, running)?;
         *running = row::RunningSpan { number, span: None };
     }
     let span = running.span.get_or_insert_default();
     span.shares = add(span.shares, work.shares, "shares in an interval")?;
-    span.work = wide_bytes(add_wide(wide(&span.work)?, work.work, "work in an interval")?);
+    span.work = encode_u128(add_wide(decode_u128(&span.work)?, work.work, "work in an interval")?);
     count(&mut span.rejects, rejects);
     Ok(())
 }
 
-fn close(books: &mut Draft<'_>, owner: Owner<'_>, running: &row::RunningSpan) -> Result<(), Stop> {
+fn close(
+    draft: &mut Draft<'_>,
+    owner: Owner<'_>,
+    running: &row::RunningSpan,
+) -> Result<(), CommandError> {
     let Some(span) = &running.span else {
         return Ok(());
     };
     let start_ms = start_of(running);
     for step in Step::ALL {
         let key = key::span(owner, step, step.number_at(start_ms));
-        books.change(key, |kept| merge(kept, span).map_err(Stop::from))?;
-        forget(books, owner, step)?;
+        draft.change(key, |stored| merge(stored, span).map_err(CommandError::from))?;
+        delete_expired(draft, owner, step)?;
     }
     Ok(())
 }
 
 /// Deletes an owner's spans that are past their retention period.
-fn forget(books: &mut Draft<'_>, owner: Owner<'_>, step: Step) -> Result<(), Stop> {
-    let oldest = step.oldest_at(books.time_ms);
+fn delete_expired(draft: &mut Draft<'_>, owner: Owner<'_>, step: Step) -> Result<(), CommandError> {
+    let oldest = step.oldest_at(draft.time_ms);
     if oldest == 0 {
         return Ok(());
     }
-    books.delete_all(key::spans_between(owner, step, 0, oldest))?;
+    draft.delete_all(key::spans_between(owner, step, 0, oldest))?;
     Ok(())
 }
 
@@ -96,7 +100,7 @@ pub(crate) fn merge(into: &mut row::Span, span: &row::Span) -> Result<(), StateE
     // These sums cannot overflow, because the owner's totals were checked when the work was
     // recorded.
     into.shares = into.shares.saturating_add(span.shares);
-    into.work = wide_bytes(wide(&into.work)?.saturating_add(wide(&span.work)?));
+    into.work = encode_u128(decode_u128(&into.work)?.saturating_add(decode_u128(&span.work)?));
     count(&mut into.rejects, &span.rejects);
     Ok(())
 }

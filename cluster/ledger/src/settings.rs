@@ -10,9 +10,9 @@ use crate::command::{
     ChangeSettings, NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::names::scheme_name;
-use crate::stop::Stop;
-use crate::version::has_security;
+use crate::version::has_security_rules;
 use crate::{Outcome, Rejection, archive, incentives, key, sales};
 
 pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
@@ -25,26 +25,29 @@ pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
 
 const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
 
-pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<Outcome, Stop> {
+pub(crate) fn change(
+    draft: &mut Draft<'_>,
+    command: &ChangeSettings,
+) -> Result<Outcome, CommandError> {
     let Some(settings) = &command.settings else {
         return Err(invalid("settings", "are missing: provide the complete settings").into());
     };
-    check_settings(settings, &books.coin)?;
-    let present = books.get(&key::settings())?;
-    if command.replaces.is_some() && command.replaces.as_deref() != present.as_ref() {
+    check_settings(settings, &draft.coin)?;
+    let current = draft.get(&key::settings())?;
+    if command.replaces.is_some() && command.replaces.as_deref() != current.as_ref() {
         return Err(Rejection::SettingsChanged.into());
     }
-    if let Some(present) = present {
-        check_fixed("network", &present.network, &settings.network)?;
-        check_fixed("pool_address", &present.pool_address, &settings.pool_address)?;
-    } else if books.coin.id.is_default() && has_security(books)? {
-        let number = books.view().finalized_version()?.version.into();
-        books.put(key::created_with(), &row::Reference { number });
+    if let Some(current) = current {
+        check_fixed("network", &current.network, &settings.network)?;
+        check_fixed("pool_address", &current.pool_address, &settings.pool_address)?;
+    } else if draft.coin.id.is_default() && has_security_rules(draft)? {
+        let number = draft.view().finalized_version()?.version.into();
+        draft.put(key::created_with(), &row::Reference { number });
     }
-    incentives::bonus::announce(books, settings)?;
-    sales::settings::announce(books, settings)?;
-    books.put(key::settings(), settings);
-    audit(books, &command.reason, row::audit::Change::Settings(settings.clone()))?;
+    incentives::bonus::announce(draft, settings)?;
+    sales::settings::announce_worse_terms(draft, settings)?;
+    draft.put(key::settings(), settings);
+    audit(draft, &command.reason, row::audit::Change::Settings(settings.clone()))?;
     Ok(Outcome::Done)
 }
 
@@ -138,7 +141,7 @@ fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     }
 }
 
-pub fn is_fee_borne_by_pool(settings: &Settings) -> bool {
+pub fn pool_pays_network_fee(settings: &Settings) -> bool {
     settings.network_fee_payer() == NetworkFeePayer::Pool
 }
 
@@ -160,13 +163,13 @@ fn check_reserve(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection
 pub const SCHEMES: [Scheme; 4] = [Scheme::Pplns, Scheme::Pps, Scheme::Fpps, Scheme::Solo];
 
 /// Parses a scheme name (see [`scheme_name`]), ignoring case.
-pub fn scheme_of_name(name: &str) -> Option<Scheme> {
-    let named = |scheme: &Scheme| scheme_name(*scheme).eq_ignore_ascii_case(name);
-    SCHEMES.into_iter().find(named)
+pub fn parse_scheme(name: &str) -> Option<Scheme> {
+    let has_name = |scheme: &Scheme| scheme_name(*scheme).eq_ignore_ascii_case(name);
+    SCHEMES.into_iter().find(has_name)
 }
 
 /// Offers exactly the given schemes.
-pub fn offer(settings: &mut Settings, schemes: &[Scheme]) {
+pub fn set_offered_schemes(settings: &mut Settings, schemes: &[Scheme]) {
     settings.pplns_offered = schemes.contains(&Scheme::Pplns);
     settings.solo_offered = schemes.contains(&Scheme::Solo);
     settings.pps_offered = schemes.contains(&Scheme::Pps);
@@ -199,9 +202,13 @@ pub fn fee_bps(settings: &Settings, scheme: Scheme) -> u32 {
     }
 }
 
-fn check_fixed(field: &'static str, current: &str, given: &str) -> Result<(), Rejection> {
-    if current == given {
+fn check_fixed(field: &'static str, current: &str, requested: &str) -> Result<(), Rejection> {
+    if current == requested {
         return Ok(());
     }
-    Err(Rejection::Fixed { field, current: current.to_owned(), given: given.to_owned() })
+    Err(Rejection::ImmutableSetting {
+        field,
+        current: current.to_owned(),
+        provided: requested.to_owned(),
+    })
 }

@@ -17,52 +17,52 @@ use crate::arithmetic::{add, add_wide};
 use crate::check::invalid;
 use crate::command::{Account, CreditShares, Scheme, Settings, Share};
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
 use crate::incentives::fees::{self, Fee};
 use crate::incentives::referrals;
 use crate::incentives::rules::set_aside_bps;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
-use crate::record::{wide, wide_bytes};
+use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work};
-use crate::shares::schemes::{Booked, Desk};
-use crate::shares::workers::{book_worker, close_worker, metered, open_worker, report};
-use crate::stop::{ApplyError, Stop};
+use crate::shares::schemes::{AdmittedShare, SchemeSelector};
+use crate::shares::workers::{clamp_for_meter, close_worker, credit_worker, open_worker, report};
 use crate::{Outcome, key, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
 
 pub(crate) fn credit(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &CreditShares,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let Some(batch) = &command.batch else {
         return Err(invalid("batch", "is missing").into());
     };
     if command.shares.len() > BATCH_ITEMS_MAX || command.workers.len() > BATCH_ITEMS_MAX {
         return Err(invalid("shares", "must be at most 65536 per batch").into());
     }
-    if !batches::admit(books, batch)? {
+    if !batches::admit(draft, batch)? {
         return Ok(Outcome::AlreadyCredited);
     }
     let mut accepted = Vec::with_capacity(command.shares.len());
-    let mut refused = Vec::new();
-    let mut desk = Desk::new(settings);
+    let mut rejected = Vec::new();
+    let mut selector = SchemeSelector::new(settings);
     for (share, position) in command.shares.iter().zip(0_u32..) {
-        let work = score::check(books, share);
-        match work.and_then(|work| desk.admit(books, work)) {
-            Ok(booked) => accepted.push(booked),
-            Err(Stop::Refused(rejection)) => refused.push((position, rejection)),
+        let work = score::check(draft, share);
+        match work.and_then(|work| selector.admit(draft, work)) {
+            Ok(admitted) => accepted.push(admitted),
+            Err(CommandError::Rejected(rejection)) => rejected.push((position, rejection)),
             Err(fatal) => return Err(fatal),
         }
     }
-    desk.close(books);
-    book(books, settings, &accepted)?;
-    report(books, &command.workers)?;
+    selector.close(draft);
+    credit_work(draft, settings, &accepted)?;
+    report(draft, &command.workers)?;
     let credited = u32::try_from(accepted.len()).unwrap_or(u32::MAX);
-    Ok(Outcome::SharesCredited { credited, refused })
+    Ok(Outcome::SharesCredited { credited, rejected })
 }
 
 pub(crate) fn has_referral_code(share: &Share) -> bool {
@@ -71,10 +71,10 @@ pub(crate) fn has_referral_code(share: &Share) -> bool {
 
 /// One miner's totals within a batch.
 #[derive(Default)]
-struct MinerPart<'a> {
+struct MinerTotals<'a> {
     sum: Work,
     window_score: u128,
-    paid: PaidPart,
+    paid: PaidWork,
     workers: BTreeMap<&'a str, Work>,
     /// Referral code of the miner's first share in the batch.
     referral_code: &'a str,
@@ -82,7 +82,7 @@ struct MinerPart<'a> {
 
 /// Work that is paid immediately, under PPS or FPPS.
 #[derive(Debug, Clone, Copy, Default)]
-struct PaidPart {
+struct PaidWork {
     shares: u64,
     score: u128,
     /// `payment` and `fee` are in units of 2^-64 of an atomic unit.
@@ -91,22 +91,22 @@ struct PaidPart {
 }
 
 /// Credits work to miners, workers, the pool and the PPLNS window, writing each record once.
-pub(crate) fn book(
-    books: &mut Draft<'_>,
+pub(crate) fn credit_work(
+    draft: &mut Draft<'_>,
     settings: &Settings,
-    accepted: &[Booked<'_>],
-) -> Result<(), Stop> {
+    accepted: &[AdmittedShare<'_>],
+) -> Result<(), CommandError> {
     if accepted.is_empty() {
         return Ok(());
     }
     let mut order: Vec<&str> = Vec::new();
-    let mut parts: BTreeMap<&str, MinerPart<'_>> = BTreeMap::new();
+    let mut parts: BTreeMap<&str, MinerTotals<'_>> = BTreeMap::new();
     let mut pool = Work::default();
     let mut round_score = 0;
-    for Booked { work, scheme, payment, fee } in accepted {
+    for AdmittedShare { work, scheme, payment, fee } in accepted {
         let part = parts.entry(work.miner).or_insert_with(|| {
             order.push(work.miner);
-            MinerPart { referral_code: work.referral_code, ..MinerPart::default() }
+            MinerTotals { referral_code: work.referral_code, ..MinerTotals::default() }
         });
         part.sum.add(work.difficulty);
         part.workers.entry(work.worker).or_default().add(work.difficulty);
@@ -123,85 +123,85 @@ pub(crate) fn book(
         pool.add(work.difficulty);
         round_score += work.score;
     }
-    book_pool(books, pool, round_score)?;
+    credit_pool(draft, pool, round_score)?;
     let mut scores = Vec::with_capacity(order.len());
     let set_aside_bps = set_aside_bps(settings);
     for address in order {
         let part = &parts[address];
-        let number = book_miner(books, address, part, set_aside_bps)?;
+        let number = credit_miner(draft, address, part, set_aside_bps)?;
         scores.push((number, part.window_score));
     }
-    window::append(books, settings, &scores)
+    window::append(draft, settings, &scores)
 }
 
-fn book_pool(books: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(), Stop> {
-    let mut totals = books.get_or_default(&key::totals())?;
+fn credit_pool(draft: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(), CommandError> {
+    let mut totals = draft.get_or_default(&key::totals())?;
     totals.shares = add(totals.shares, work.shares, "number of shares")?;
-    totals.work = wide_bytes(add_wide(wide(&totals.work)?, work.work, "pool work")?);
+    totals.work = encode_u128(add_wide(decode_u128(&totals.work)?, work.work, "pool work")?);
     // Saturating is safe: the round effort is only displayed and does not affect payments.
-    let round_score = wide(&totals.round_score)?.saturating_add(round_score);
-    totals.round_score = wide_bytes(round_score);
+    let round_score = decode_u128(&totals.round_score)?.saturating_add(round_score);
+    totals.round_score = encode_u128(round_score);
     let meter = totals.meter.get_or_insert_default();
-    meter::add(meter, books.time_ms, metered(work.work));
-    let none = Rejects::new();
-    series::book(books, Owner::Pool, &mut totals.running, work, &none)?;
-    books.put(key::totals(), &totals);
+    meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
+    let no_rejects = Rejects::new();
+    series::record_work(draft, Owner::Pool, &mut totals.running, work, &no_rejects)?;
+    draft.put(key::totals(), &totals);
     Ok(())
 }
 
 /// Credits a miner's work and returns the miner's number.
-fn book_miner(
-    books: &mut Draft<'_>,
+fn credit_miner(
+    draft: &mut Draft<'_>,
     address: &str,
-    part: &MinerPart<'_>,
+    part: &MinerTotals<'_>,
     set_aside_bps: u32,
-) -> Result<u64, Stop> {
-    let is_referred = !part.referral_code.is_empty() && books.get(&key::miner(address))?.is_none();
-    let mut open = books.open_miner(address)?;
+) -> Result<u64, CommandError> {
+    let is_referred = !part.referral_code.is_empty() && draft.get(&key::miner(address))?.is_none();
+    let mut open = draft.open_miner(address)?;
     if is_referred {
-        referrals::bind_from_login(books, open.miner.number, part.referral_code)?;
+        referrals::bind_from_login(draft, open.miner.number, part.referral_code)?;
     }
     if part.paid.shares > 0 {
-        pay(books, &mut open, part.paid, set_aside_bps)?;
+        pay(draft, &mut open, part.paid, set_aside_bps)?;
     }
     let miner = &mut open.miner;
     for (name, work) in &part.workers {
-        let mut open = open_worker(books, address, name, miner)?;
-        book_worker(books, miner.number, &mut open, *work)?;
-        close_worker(books, address, miner, open);
+        let mut open = open_worker(draft, address, name, miner)?;
+        credit_worker(draft, miner.number, &mut open, *work)?;
+        close_worker(draft, address, miner, open);
     }
     if miner.shares == 0 {
-        miner.first_share_ms = books.time_ms;
+        miner.first_share_ms = draft.time_ms;
     }
     miner.shares = add(miner.shares, part.sum.shares, "miner shares")?;
-    miner.work = wide_bytes(add_wide(wide(&miner.work)?, part.sum.work, "miner work")?);
-    miner.last_share_ms = books.time_ms;
-    let (number, none) = (miner.number, Rejects::new());
+    miner.work = encode_u128(add_wide(decode_u128(&miner.work)?, part.sum.work, "miner work")?);
+    miner.last_share_ms = draft.time_ms;
+    let (number, no_rejects) = (miner.number, Rejects::new());
     let owner = Owner::Miner(number);
-    series::book(books, owner, &mut miner.running, part.sum, &none)?;
-    books.close_miner(open)?;
+    series::record_work(draft, owner, &mut miner.running, part.sum, &no_rejects)?;
+    draft.close_miner(open)?;
     Ok(number)
 }
 
 /// Pays for work from the reserve. Fractions of an atomic unit stay in the reserve until they add
 /// up to a whole unit.
 fn pay(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     open: &mut OpenMiner,
-    paid: PaidPart,
+    paid: PaidWork,
     set_aside_bps: u32,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let amount_atomic = whole_units(paid.payment, &mut open.miner.paid_work_fraction)?;
-    books.begin_entry(EntryKind::WorkPaid, Subject::Pool, "");
-    books.transfer_of(open, Account::Reserve, Account::Mature, amount_atomic)?;
+    draft.begin_entry(EntryKind::WorkPaid, Subject::Pool, "");
+    draft.transfer_for(open, Account::Reserve, Account::Mature, amount_atomic)?;
     if paid.fee > 0 {
         let fraction = &mut open.miner.open_fees.get_or_insert_default().fraction;
         let amount_atomic = whole_units(paid.fee, fraction)?;
         let fee = Fee { amount_atomic, kept_atomic: amount_atomic, account: Account::Reserve };
-        let set_aside_atomic = fees::note(books, open, &fee, set_aside_bps)?;
-        books.transfer(Account::Reserve, Account::Incentives, set_aside_atomic)?;
+        let set_aside_atomic = fees::record(draft, open, &fee, set_aside_bps)?;
+        draft.transfer(Account::Reserve, Account::Incentives, set_aside_atomic)?;
     }
-    books.note_paid_work(open.miner.number, paid.shares, paid.score)
+    draft.record_paid_work(open.miner.number, paid.shares, paid.score)
 }
 
 /// Adds `fraction` to `amount`, both in units of 2^-64 of an atomic unit. Returns the whole atomic

@@ -41,7 +41,7 @@ pub enum Direction {
 }
 
 /// Callback that a scan invokes with each key and value.
-pub type Visit<'v> = &'v mut (dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v);
+pub type ScanVisitor<'v> = &'v mut (dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v);
 
 /// A consistent view of the state.
 pub trait StateRead {
@@ -66,7 +66,7 @@ pub trait StateRead {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError>;
 }
 
@@ -129,7 +129,7 @@ impl StateRead for Overlay<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         if start >= end {
             return Ok(());
@@ -220,7 +220,7 @@ impl StateRead for MemoryState {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         if start >= end {
             return Ok(());

@@ -15,44 +15,47 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger as row;
 use row::block::End;
 
-use crate::arithmetic::{add, take};
+use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::check::{check_hash, check_reason, hex, invalid};
 use crate::command::{AcknowledgeBlock, ReportBlock};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::record::{damaged, each};
 use crate::state::Direction;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
 /// Maximum number of stored stray blocks. At the limit, the oldest acknowledged one is evicted.
 pub const STRAY_BLOCKS_MAX: u64 = 1_000;
 
-pub(crate) fn report(books: &mut Draft<'_>, command: &ReportBlock) -> Result<Outcome, Stop> {
+pub(crate) fn report(
+    draft: &mut Draft<'_>,
+    command: &ReportBlock,
+) -> Result<Outcome, CommandError> {
     check_hash("hash", &command.hash)?;
-    if !(1..=books.coin.supply_max_atomic).contains(&command.amount_atomic) {
+    if !(1..=draft.coin.supply_max_atomic).contains(&command.amount_atomic) {
         let problem = "must be above 0 and at most the maximum supply";
         return Err(invalid("amount_atomic", problem).into());
     }
-    if is_in_the_books(books, &command.hash)? {
+    if is_recorded(draft, &command.hash)? {
         return Ok(Outcome::Done);
     }
-    let own = key::stray_block(&command.hash);
-    if books.get(&own)?.is_some() {
+    let stray_key = key::stray_block(&command.hash);
+    if draft.get(&stray_key)?.is_some() {
         return Ok(Outcome::Done);
     }
-    make_room(books)?;
+    evict_if_full(draft)?;
     let stray = row::StrayBlock {
         hash: command.hash.clone(),
         height: command.height,
         topoheight: command.topoheight,
         amount_atomic: command.amount_atomic,
-        reported_index: books.entry.index,
-        reported_at_ms: books.time_ms,
+        reported_index: draft.entry.index,
+        reported_at_ms: draft.time_ms,
         acknowledgement: None,
     };
-    books.put(own, &stray);
-    change_head(books, |head| {
+    draft.put(stray_key, &stray);
+    change_head(draft, |head| {
         head.count = add(head.count, 1, "number of stray blocks")?;
         head.unacknowledged = add(head.unacknowledged, 1, "number of stray blocks")?;
         Ok(())
@@ -62,22 +65,22 @@ pub(crate) fn report(books: &mut Draft<'_>, command: &ReportBlock) -> Result<Out
 
 /// Returns whether the block is recorded and not orphaned. An orphaned block that pays anyway
 /// counts as stray, like an unknown one.
-fn is_in_the_books(books: &Draft<'_>, hash: &[u8]) -> Result<bool, Stop> {
-    let Some(reference) = books.get(&key::block_number(hash))? else {
+fn is_recorded(draft: &Draft<'_>, hash: &[u8]) -> Result<bool, CommandError> {
+    let Some(reference) = draft.get(&key::block_number(hash))? else {
         return Ok(false);
     };
-    let block = books.get(&key::block(reference.number))?;
+    let block = draft.get(&key::block(reference.number))?;
     let block = block.ok_or_else(|| damaged("block"))?;
     Ok(!matches!(block.end, Some(End::Orphaned(_))))
 }
 
-fn make_room(books: &mut Draft<'_>) -> Result<(), Stop> {
-    let head = books.get_or_default(&key::stray_blocks_head())?;
+fn evict_if_full(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let head = draft.get_or_default(&key::stray_blocks_head())?;
     if head.count < STRAY_BLOCKS_MAX {
         return Ok(());
     }
     let mut oldest: Option<row::StrayBlock> = None;
-    each(books.state(), key::stray_blocks(), Direction::Ascending, |_, stray| {
+    each(draft.state(), key::stray_blocks(), Direction::Ascending, |_, stray| {
         let is_older =
             oldest.as_ref().is_none_or(|oldest| stray.reported_index < oldest.reported_index);
         if stray.acknowledgement.is_some() && is_older {
@@ -86,63 +89,63 @@ fn make_room(books: &mut Draft<'_>) -> Result<(), Stop> {
         Ok(ControlFlow::Continue(()))
     })?;
     match oldest {
-        Some(stray) => remove(books, &stray),
-        None => Err(Rejection::StrayBlocksFull { places: STRAY_BLOCKS_MAX }.into()),
+        Some(stray) => remove(draft, &stray),
+        None => Err(Rejection::StrayBlocksFull { limit: STRAY_BLOCKS_MAX }.into()),
     }
 }
 
 pub(crate) fn acknowledge(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &AcknowledgeBlock,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_hash("hash", &command.hash)?;
     check_reason(&command.reason)?;
-    let own = key::stray_block(&command.hash);
-    let Some(mut stray) = books.get(&own)? else {
+    let stray_key = key::stray_block(&command.hash);
+    let Some(mut stray) = draft.get(&stray_key)? else {
         return Err(Rejection::UnknownStrayBlock(hex(&command.hash)).into());
     };
     if stray.acknowledgement.is_some() {
         return Ok(Outcome::Done);
     }
     stray.acknowledgement = Some(row::Acknowledgement {
-        author: books.author.to_owned(),
+        author: draft.author.to_owned(),
         reason: command.reason.clone(),
-        acknowledged_at_ms: books.time_ms,
+        acknowledged_at_ms: draft.time_ms,
     });
-    books.put(own, &stray);
-    change_head(books, |head| {
-        head.unacknowledged = take(head.unacknowledged, 1, "number of stray blocks")?;
+    draft.put(stray_key, &stray);
+    change_head(draft, |head| {
+        head.unacknowledged = subtract(head.unacknowledged, 1, "number of stray blocks")?;
         Ok(())
     })?;
     let acknowledged =
         row::StrayAcknowledged { hash: stray.hash, amount_atomic: stray.amount_atomic };
     let change = row::audit::Change::StrayAcknowledged(acknowledged);
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 /// Removes the stray report, if any, of a block that has now been recorded.
-pub(crate) fn forget(books: &mut Draft<'_>, hash: &[u8]) -> Result<(), Stop> {
-    match books.get(&key::stray_block(hash))? {
-        Some(stray) => remove(books, &stray),
+pub(crate) fn remove_by_hash(draft: &mut Draft<'_>, hash: &[u8]) -> Result<(), CommandError> {
+    match draft.get(&key::stray_block(hash))? {
+        Some(stray) => remove(draft, &stray),
         None => Ok(()),
     }
 }
 
-fn remove(books: &mut Draft<'_>, stray: &row::StrayBlock) -> Result<(), Stop> {
-    books.delete(key::stray_block(&stray.hash));
+fn remove(draft: &mut Draft<'_>, stray: &row::StrayBlock) -> Result<(), CommandError> {
+    draft.delete(key::stray_block(&stray.hash));
     let is_open = stray.acknowledgement.is_none();
-    change_head(books, |head| {
-        head.count = take(head.count, 1, "number of stray blocks")?;
+    change_head(draft, |head| {
+        head.count = subtract(head.count, 1, "number of stray blocks")?;
         let open = u64::from(is_open);
-        head.unacknowledged = take(head.unacknowledged, open, "number of stray blocks")?;
+        head.unacknowledged = subtract(head.unacknowledged, open, "number of stray blocks")?;
         Ok(())
     })
 }
 
 fn change_head(
-    books: &mut Draft<'_>,
-    change: impl FnOnce(&mut row::StrayBlocks) -> Result<(), Stop>,
-) -> Result<(), Stop> {
-    books.change(key::stray_blocks_head(), change)
+    draft: &mut Draft<'_>,
+    change: impl FnOnce(&mut row::StrayBlocks) -> Result<(), CommandError>,
+) -> Result<(), CommandError> {
+    draft.change(key::stray_blocks_head(), change)
 }

@@ -2,26 +2,26 @@
 
 use crate::command::Sweep;
 use crate::draft::Draft;
-use crate::notices::{events, outbox, reports};
+use crate::error::CommandError;
+use crate::notifications::{events, outbox, reports};
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::keys;
-use crate::stop::Stop;
 use crate::{Outcome, key, sales, users};
 
 /// Maximum number of expired records of each kind that one step deletes.
-const FORGOTTEN_MAX: usize = 256;
+const DELETIONS_MAX: usize = 256;
 
-pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
-    outbox::forget_old(books, FORGOTTEN_MAX)?;
-    reports::forget_old(books, FORGOTTEN_MAX)?;
-    let old = key::counts_before(books.time_ms / DAY_MS);
-    for count in keys(books.state(), old, FORGOTTEN_MAX)? {
-        books.delete(count);
+pub(crate) fn sweep(draft: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, CommandError> {
+    outbox::remove_expired(draft, DELETIONS_MAX)?;
+    reports::remove_expired(draft, DELETIONS_MAX)?;
+    let old = key::counts_before(draft.time_ms / DAY_MS);
+    for count in keys(draft.state(), old, DELETIONS_MAX)? {
+        draft.delete(count);
     }
-    events::tell_followers(books)?;
-    users::life::review(books)?;
-    sales::inherited::step(books)?;
+    events::process_events(draft)?;
+    users::lifecycle::review(draft)?;
+    sales::inherited::step(draft)?;
     Ok(Outcome::Done)
 }
 
@@ -34,6 +34,6 @@ impl LedgerView<'_> {
             || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::counts_before(now_ms / DAY_MS), 1)?.is_empty()
-            || !self.old_notices(now_ms, 1)?.is_empty())
+            || !self.expired_notifications(now_ms, 1)?.is_empty())
     }
 }

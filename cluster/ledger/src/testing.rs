@@ -5,9 +5,9 @@
 
 mod archive;
 mod coins;
+mod corrupt;
 mod sales;
 mod samples;
-mod spoil;
 mod users;
 mod watch;
 
@@ -23,16 +23,16 @@ use crate::cluster::{
 use crate::coin::CoinId;
 use crate::command::command::Body;
 use crate::command::{BatchId, Command, CreditShares};
+use crate::error::EntryContext;
 use crate::state::{MemoryState, Overlay};
-use crate::stop::EntryContext;
 
 pub use crate::commands::COMMAND_NAMES;
 pub use crate::key::RECORD_KINDS;
 pub use archive::MemoryArchive;
 pub use coins::*;
+pub use corrupt::{corrupt_digest, corrupt_miner};
 pub use sales::*;
 pub use samples::*;
-pub use spoil::{spoil, spoil_miner};
 pub use users::*;
 use watch::Watchers;
 

@@ -51,13 +51,13 @@ pub fn is_hidden(character: char) -> bool {
     if character.is_ascii() {
         return character.is_ascii_control();
     }
-    let is_among = |(first, last): &(char, char)| (*first..=*last).contains(&character);
-    character.is_control() || HIDDEN.iter().any(is_among)
+    let is_in_range = |(first, last): &(char, char)| (*first..=*last).contains(&character);
+    character.is_control() || HIDDEN.iter().any(is_in_range)
 }
 
 /// Returns whether a character is allowed in a worker name. Worker names are displayed without
 /// escaping.
-pub fn is_of_worker(character: char) -> bool {
+pub fn is_worker_char(character: char) -> bool {
     character.is_ascii_alphanumeric() || "-_.:@".contains(character)
 }
 
@@ -69,22 +69,22 @@ pub fn is_plain(text: &str) -> bool {
 
 /// Makes text safe to display, by replacing control characters and line breaks with spaces and
 /// removing invisible characters.
-pub fn shown(text: &str) -> Cow<'_, str> {
+pub fn sanitize(text: &str) -> Cow<'_, str> {
     if is_plain(text) {
         return Cow::Borrowed(text);
     }
-    let breaks =
+    let is_break =
         |character: char| character.is_control() || matches!(character, '\u{2028}' | '\u{2029}');
-    let shown = text.chars().filter_map(|character| match character {
-        _ if breaks(character) => Some(' '),
+    let sanitize = text.chars().filter_map(|character| match character {
+        _ if is_break(character) => Some(' '),
         _ if is_hidden(character) => None,
         _ => Some(character),
     });
-    Cow::Owned(shown.collect())
+    Cow::Owned(sanitize.collect())
 }
 
 /// Formats a count with a noun whose plural ends in "s": "1 payee", "2 payees".
-pub fn counted(count: impl Display, noun: &str) -> String {
+pub fn pluralize(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
@@ -93,15 +93,15 @@ pub fn counted(count: impl Display, noun: &str) -> String {
 /// Formats a duration in its largest unit and the next, rounded down: "7 days", "2 hours 5
 /// minutes".
 pub fn duration(duration_ms: u64) -> String {
-    let mut left = duration_ms / 1_000;
+    let mut remaining = duration_ms / 1_000;
     let parts = UNITS.map(|(length, unit)| {
-        let count = left / length;
-        left %= length;
+        let count = remaining / length;
+        remaining %= length;
         (count, unit)
     });
     let parts = parts.into_iter().skip_while(|(count, _)| *count == 0);
     let parts = parts.take(2).filter(|(count, _)| *count > 0);
-    let parts: Vec<_> = parts.map(|(count, unit)| counted(count, unit)).collect();
+    let parts: Vec<_> = parts.map(|(count, unit)| pluralize(count, unit)).collect();
     match parts.is_empty() {
         true => "0 seconds".into(),
         false => parts.join(" "),
@@ -110,7 +110,7 @@ pub fn duration(duration_ms: u64) -> String {
 
 /// Normalizes PEM text for strict parsers. Removes byte-order marks, and inserts the missing line
 /// break between concatenated files.
-pub fn tidy_pem(pem: &[u8]) -> Vec<u8> {
+pub fn normalize_pem(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem).replace('\u{feff}', "");
     text.replace("----------BEGIN ", "-----\n-----BEGIN ").into()
 }
@@ -134,13 +134,13 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_sees_or_turns_text_around_is_not_plain() {
+    fn invisible_and_bidi_characters_are_not_plain() {
         for plain in ["", "Cellar, left", "Wärmepumpe №2", "地下室", "مزرعة", "rig 🦊"]
         {
             assert!(is_plain(plain), "{plain}");
-            assert_eq!(shown(plain), plain);
+            assert_eq!(sanitize(plain), plain);
         }
-        for (text, seen) in [
+        for (text, expected) in [
             ("two\nlines", "two lines"),
             ("red\u{1b}[31m", "red [31m"),
             ("c1\u{9b}2J", "c1 2J"),
@@ -153,13 +153,13 @@ mod tests {
             ("\u{feff}bom", "bom"),
         ] {
             assert!(!is_plain(text), "{text:?}");
-            assert_eq!(shown(text), seen, "{text:?}");
-            assert!(is_plain(&shown(text)));
+            assert_eq!(sanitize(text), expected, "{text:?}");
+            assert!(is_plain(&sanitize(text)));
         }
     }
 
     #[test]
-    fn the_table_is_in_order_and_has_no_visible_ascii() {
+    fn hidden_ranges_are_valid_and_exclude_printable_ascii() {
         assert!((' '..='~').all(|character| !is_hidden(character)));
         assert!(HIDDEN.iter().all(|(first, last)| first <= last));
     }

@@ -12,12 +12,12 @@ pub(crate) mod view;
 
 use raftpool_proto::ledger as row;
 
-use crate::arithmetic::{add, take};
+use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::check::{check_address, check_hash, check_names, hex, invalid};
 use crate::command::{MakeToken, RequireToken, RevokeToken};
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 use crate::version::is_finalized;
 use crate::{Outcome, Rejection, key, text};
 
@@ -45,11 +45,11 @@ pub fn token_id(hash: &[u8; 32]) -> [u8; TOKEN_ID_BYTES] {
     id
 }
 
-pub(crate) fn make(books: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome, Stop> {
-    check_make(books, command)?;
+pub(crate) fn create(draft: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome, CommandError> {
+    check_create(draft, command)?;
     let id = &command.token_hash[..TOKEN_ID_BYTES];
     let token_key = key::token(&command.miner, id);
-    if let Some(known) = books.get(&token_key)? {
+    if let Some(known) = draft.get(&token_key)? {
         // A retry after a lost response. A collision of 64-bit IDs is very unlikely, but a
         // different token must not be mistaken for a retry.
         return if known.hash == command.token_hash {
@@ -59,7 +59,7 @@ pub(crate) fn make(books: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome
                 .into())
         };
     }
-    change_rule(books, &command.miner, |rule| {
+    change_rule(draft, &command.miner, |rule| {
         if rule.tokens >= TOKENS_PER_MINER_MAX {
             let tokens_max = TOKENS_PER_MINER_MAX;
             return Err(Rejection::TooManyTokens { tokens_max }.into());
@@ -73,21 +73,21 @@ pub(crate) fn make(books: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome
         label: command.label.clone(),
         worker: command.worker.clone(),
         expires_at_ms: command.expires_at_ms,
-        made_at_ms: books.time_ms,
-        author: books.author.to_owned(),
+        made_at_ms: draft.time_ms,
+        author: draft.author.to_owned(),
     };
-    books.put(token_key, &token);
-    let made = row::TokenMade {
+    draft.put(token_key, &token);
+    let created = row::TokenMade {
         miner: command.miner.clone(),
         token_id: id.to_vec(),
         label: command.label.clone(),
     };
-    audit(books, &command.reason, row::audit::Change::TokenMade(made))?;
+    audit(draft, &command.reason, row::audit::Change::TokenMade(created))?;
     Ok(Outcome::Done)
 }
 
-fn check_make(books: &Draft<'_>, command: &MakeToken) -> Result<(), Stop> {
-    check_names(books, &command.miner, &command.worker)?;
+fn check_create(draft: &Draft<'_>, command: &MakeToken) -> Result<(), CommandError> {
+    check_names(draft, &command.miner, &command.worker)?;
     check_hash("token_hash", &command.token_hash)?;
     if command.label.len() > TOKEN_LABEL_BYTES_MAX {
         return Err(invalid("label", "must be at most 64 bytes long").into());
@@ -95,10 +95,10 @@ fn check_make(books: &Draft<'_>, command: &MakeToken) -> Result<(), Stop> {
     if command.ending.len() > TOKEN_ENDING_BYTES_MAX {
         return Err(invalid("ending", "must be at most 4 bytes long").into());
     }
-    check_plain(books, "label", &command.label)?;
-    check_plain(books, "ending", &command.ending)?;
-    check_plain(books, "worker", &command.worker)?;
-    let now_ms = books.time_ms;
+    check_plain(draft, "label", &command.label)?;
+    check_plain(draft, "ending", &command.ending)?;
+    check_plain(draft, "worker", &command.worker)?;
+    let now_ms = draft.time_ms;
     if command.expires_at_ms != 0 && command.expires_at_ms <= now_ms {
         let problem = format!("must be later than the current ledger time ({now_ms})");
         return Err(invalid("expires_at_ms", problem).into());
@@ -108,65 +108,75 @@ fn check_make(books: &Draft<'_>, command: &MakeToken) -> Result<(), Stop> {
 
 /// Rejects a name or label that is not plain text, once the version that introduced the rule is
 /// finalized.
-pub(crate) fn check_plain(books: &Draft<'_>, field: &'static str, name: &str) -> Result<(), Stop> {
-    if text::is_plain(name) || !is_finalized(books, text::RULE_VERSION)? {
+pub(crate) fn check_plain(
+    draft: &Draft<'_>,
+    field: &'static str,
+    name: &str,
+) -> Result<(), CommandError> {
+    if text::is_plain(name) || !is_finalized(draft, text::RULE_VERSION)? {
         return Ok(());
     }
     let problem = "must be a single line without invisible or text-direction control characters";
     Err(invalid(field, problem).into())
 }
 
-pub(crate) fn revoke(books: &mut Draft<'_>, command: &RevokeToken) -> Result<Outcome, Stop> {
-    check_address(books, "miner", &command.miner)?;
+pub(crate) fn revoke(
+    draft: &mut Draft<'_>,
+    command: &RevokeToken,
+) -> Result<Outcome, CommandError> {
+    check_address(draft, "miner", &command.miner)?;
     if command.token_id.len() != TOKEN_ID_BYTES {
         return Err(invalid("token_id", "must be 8 bytes long").into());
     }
     let token_key = key::token(&command.miner, &command.token_id);
-    let Some(token) = books.get(&token_key)? else {
+    let Some(token) = draft.get(&token_key)? else {
         return Err(Rejection::UnknownToken(hex(&command.token_id)).into());
     };
-    change_rule(books, &command.miner, |rule| {
-        rule.tokens = take(rule.tokens, 1, "number of tokens")?;
+    change_rule(draft, &command.miner, |rule| {
+        rule.tokens = subtract(rule.tokens, 1, "number of tokens")?;
         Ok(())
     })?;
-    books.delete(token_key);
+    draft.delete(token_key);
     let revoked = row::TokenRevoked {
         miner: command.miner.clone(),
         token_id: command.token_id.clone(),
         label: token.label,
     };
-    audit(books, &command.reason, row::audit::Change::TokenRevoked(revoked))?;
+    audit(draft, &command.reason, row::audit::Change::TokenRevoked(revoked))?;
     Ok(Outcome::Done)
 }
 
-pub(crate) fn require(books: &mut Draft<'_>, command: &RequireToken) -> Result<Outcome, Stop> {
-    check_address(books, "miner", &command.miner)?;
-    change_rule(books, &command.miner, |rule| {
+pub(crate) fn require(
+    draft: &mut Draft<'_>,
+    command: &RequireToken,
+) -> Result<Outcome, CommandError> {
+    check_address(draft, "miner", &command.miner)?;
+    change_rule(draft, &command.miner, |rule| {
         rule.is_required = command.is_required;
         Ok(())
     })?;
     let required =
         row::TokenRequired { miner: command.miner.clone(), is_required: command.is_required };
-    audit(books, &command.reason, row::audit::Change::TokenRequired(required))?;
+    audit(draft, &command.reason, row::audit::Change::TokenRequired(required))?;
     Ok(Outcome::Done)
 }
 
 /// Updates an address's token rule and records the change index, so that nodes recheck their
 /// connections.
 fn change_rule(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
-    change: impl FnOnce(&mut row::TokenRule) -> Result<(), Stop>,
-) -> Result<(), Stop> {
+    change: impl FnOnce(&mut row::TokenRule) -> Result<(), CommandError>,
+) -> Result<(), CommandError> {
     let rule_key = key::token_rule(miner);
-    let mut rule = books.get_or_default(&rule_key)?;
+    let mut rule = draft.get_or_default(&rule_key)?;
     change(&mut rule)?;
     if rule == row::TokenRule::default() {
-        books.delete(rule_key);
+        draft.delete(rule_key);
     } else {
-        books.put(rule_key, &rule);
+        draft.put(rule_key, &rule);
     }
-    let changed_index = books.entry.index;
-    books.put(key::tokens_head(), &row::TokensHead { changed_index });
+    let changed_index = draft.entry.index;
+    draft.put(key::tokens_head(), &row::TokensHead { changed_index });
     Ok(())
 }

@@ -9,7 +9,7 @@ pub(crate) mod addresses;
 mod changes;
 pub(crate) mod check;
 pub(crate) mod credentials;
-pub(crate) mod life;
+pub(crate) mod lifecycle;
 pub(crate) mod locks;
 pub(crate) mod policy;
 mod proof;
@@ -17,23 +17,23 @@ pub(crate) mod rejection;
 pub(crate) mod reseal;
 pub(crate) mod secrets;
 pub(crate) mod securing;
+pub(crate) mod setting_changes;
 pub(crate) mod store;
-pub(crate) mod terms_changes;
 pub(crate) mod verify;
 mod view;
 
 pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, addresses_in, followed};
 pub use changes::by_user;
 pub(crate) use changes::{change, needs_version_6, needs_version_11};
-pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, user_name};
+pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, normalize_user_name};
 pub use credentials::{
     PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,
     credential_hash, credential_id, is_open, is_stepped_up,
 };
-pub(crate) use life::register;
-pub use life::{IDLE_GRACE_MS, IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
-pub(crate) use locks::note_failure;
-pub use locks::{code_locked_until_ms, is_locked_until_ms, password_locked_until_ms};
+pub(crate) use lifecycle::register;
+pub use lifecycle::{IDLE_GRACE_MS, IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
+pub(crate) use locks::record_failure;
+pub use locks::{code_locked_until_ms, latest_lock_end_ms, password_locked_until_ms};
 pub use policy::{DELAY_MS, pending_until_ms};
 pub use proof::has_second_factor;
 pub(crate) use proof::log_in;
@@ -41,4 +41,4 @@ pub use reseal::RESEALED_MAX;
 pub(crate) use secrets::reset_password;
 pub use secrets::{PASSKEYS_MAX, RECOVERY_CODES_MAX};
 pub use securing::{accepts_reset, check_wallet, restore_factors};
-pub(crate) use store::begin_anew;
+pub(crate) use store::invalidate_all_credentials;

@@ -7,12 +7,12 @@ use prost::Message;
 use raftpool_proto::ledger as row;
 
 use crate::coin::{CoinParams, CoinState};
-use crate::invariant::unbalanced;
+use crate::invariant::find_imbalance;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
-    StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miners,
-    network, notices, payouts, sales, series, strays, terms, tokens, users, version, window,
+    StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miner_settings,
+    miners, network, notifications, payouts, sales, series, strays, tokens, users, version, window,
 };
 
 /// Sums of already verified records, which the next verification can skip.
@@ -36,7 +36,7 @@ impl Checkpoint {
 
 /// The result of a verification.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Verified {
+pub struct VerificationReport {
     /// Empty if every invariant holds.
     pub violations: Vec<Violation>,
     /// Starting point for the next verification, or `None` if there are violations.
@@ -62,18 +62,18 @@ pub fn verify_from(
     state: &dyn StateRead,
     checkpoint: Option<&Checkpoint>,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<Verified, StateError> {
+) -> Result<VerificationReport, StateError> {
     let (mut violations, mut next, mut entries_read) = (Vec::new(), row::Checkpoint::default(), 0);
     for coin in LedgerView::new(state).coins()? {
         let id = coin.params.id;
         let state = CoinState::new(state, id);
-        let start = Start {
+        let start = CoinCheckpoint {
             journal: checkpoint.and_then(|it| it.0.coins.get(&id.number())),
             archived: checkpoint.and_then(|it| it.0.archived.get(&id.number())),
         };
         let mut found = verify_coin(&state, &coin.params, start, progress)?;
         if checkpoint.is_some() && !found.violations.is_empty() {
-            found = verify_coin(&state, &coin.params, Start::default(), progress)?;
+            found = verify_coin(&state, &coin.params, CoinCheckpoint::default(), progress)?;
         }
         next.coins.insert(id.number(), found.sums);
         next.archived.insert(id.number(), found.archived);
@@ -89,9 +89,9 @@ pub fn verify_from(
     incentives::verify::check_codes(&mut scan)?;
     users::verify::check(&mut scan)?;
     groups::verify::check(&mut scan)?;
-    notices::verify::check(&mut scan)?;
+    notifications::verify::check(&mut scan)?;
     version::verify::check(&mut scan)?;
-    Ok(Verified {
+    Ok(VerificationReport {
         checkpoint: scan.violations.is_empty().then_some(Checkpoint(next)),
         violations: scan.violations,
         entries_read,
@@ -100,7 +100,7 @@ pub fn verify_from(
 
 /// One coin's part of a checkpoint.
 #[derive(Clone, Copy, Default)]
-struct Start<'a> {
+struct CoinCheckpoint<'a> {
     journal: Option<&'a row::JournalSums>,
     archived: Option<&'a row::ArchivedSums>,
 }
@@ -115,13 +115,13 @@ struct VerifiedCoin {
 fn verify_coin(
     state: &dyn StateRead,
     coin: &CoinParams,
-    start: Start<'_>,
+    start: CoinCheckpoint<'_>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<VerifiedCoin, StateError> {
     let mut scan = Scan { state, violations: Vec::new() };
     let accounts = scan.load(key::accounts())?;
     let totals = scan.load(key::totals())?;
-    if let Some((id, detail)) = unbalanced(&accounts, coin) {
+    if let Some((id, detail)) = find_imbalance(&accounts, coin) {
         scan.report(id, detail);
     }
     let pruned = archive::verify::newest_pruned(&scan)?;
@@ -144,7 +144,7 @@ fn verify_coin(
     let known = archived.payouts.get_or_insert_default();
     payouts::verify::check(&mut scan, &accounts, &totals, known, range.end_payout)?;
     sales::verify::check(&mut scan, &accounts)?;
-    terms::verify::check(&mut scan)?;
+    miner_settings::verify::check(&mut scan)?;
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;
     let (sums, entries_read) =
@@ -169,7 +169,7 @@ impl LedgerView<'_> {
         &self,
         checkpoint: Option<&Checkpoint>,
         progress: &mut dyn FnMut(u64, u64),
-    ) -> ViewResult<Verified> {
+    ) -> ViewResult<VerificationReport> {
         verify_from(self.state, checkpoint, progress)
     }
 }

@@ -6,10 +6,10 @@
 //! member has announced support. The finalized version is stored in the ledger, so new nodes learn
 //! it from the log. It is never lowered.
 
-pub(crate) mod known;
+pub(crate) mod supported;
 pub(crate) mod verify;
 
-pub use known::{
+pub use supported::{
     COMMAND_FORMAT, COMMAND_VERSION, CORRECTIONS_VERSION, FIRST_COMMAND_VERSION, NotFinalized,
     REWIND_VERSION, SECURITY_VERSION, check_finalized,
 };
@@ -19,8 +19,8 @@ use raftpool_proto::ledger as row;
 use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::{ApplyError, Stop};
 use crate::{Outcome, Rejection, StateError, key, sales};
 
 /// The finalized command version and its audit details.
@@ -38,7 +38,7 @@ pub struct FinalizedVersion {
 
 impl FinalizedVersion {
     /// Converts the stored record, defaulting to the first version if there is none.
-    pub(crate) fn of(record: Option<row::FinalizedVersion>) -> Self {
+    pub(crate) fn from_record(record: Option<row::FinalizedVersion>) -> Self {
         let record = record.unwrap_or_else(|| row::FinalizedVersion {
             version: FIRST_COMMAND_VERSION,
             ..row::FinalizedVersion::default()
@@ -57,55 +57,58 @@ impl FinalizedVersion {
 impl LedgerView<'_> {
     /// Returns the highest command version that may be used.
     pub fn finalized_version(&self) -> ViewResult<FinalizedVersion> {
-        Ok(FinalizedVersion::of(self.load(key::finalized_version())?))
+        Ok(FinalizedVersion::from_record(self.load(key::finalized_version())?))
     }
 }
 
 /// Raises the finalized version.
-pub(crate) fn finalize(books: &mut Draft<'_>, command: &FinalizeVersion) -> Result<Outcome, Stop> {
-    let given = command.version;
-    if given > COMMAND_VERSION {
+pub(crate) fn finalize(
+    draft: &mut Draft<'_>,
+    command: &FinalizeVersion,
+) -> Result<Outcome, CommandError> {
+    let requested = command.version;
+    if requested > COMMAND_VERSION {
         // Nodes that support this version will apply it, so this node must stop instead of
         // diverging.
-        return Err(Stop::Fatal(ApplyError::UnknownVersion { version: given }));
+        return Err(CommandError::Fatal(ApplyError::UnknownVersion { version: requested }));
     }
-    if given == 0 {
+    if requested == 0 {
         return Err(invalid("version", "must be above 0").into());
     }
     check_reason(&command.reason)?;
-    let (proposed, written) = (command.term, books.entry.term);
+    let (proposed, written) = (command.term, draft.entry.term);
     if proposed != written {
         return Err(Rejection::Fenced { proposed, written }.into());
     }
-    let finalized = FinalizedVersion::of(books.get(&key::finalized_version())?).version;
-    if given < finalized {
-        return Err(Rejection::VersionLowered { given, finalized }.into());
+    let finalized = FinalizedVersion::from_record(draft.get(&key::finalized_version())?).version;
+    if requested < finalized {
+        return Err(Rejection::VersionLowered { provided: requested, finalized }.into());
     }
-    raise(books, given, &command.reason)?;
-    sales::inherited::step(books)?;
+    raise(draft, requested, &command.reason)?;
+    sales::inherited::step(draft)?;
     Ok(Outcome::Done)
 }
 
 /// Raises the finalized version to `version` if it is lower.
-pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), Stop> {
-    if is_finalized(books, version)? {
+pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), CommandError> {
+    if is_finalized(draft, version)? {
         return Ok(());
     }
     let starts_access_rules =
-        version >= known::ACCESS_VERSION && !is_finalized(books, known::ACCESS_VERSION)?;
+        version >= supported::ACCESS_VERSION && !is_finalized(draft, supported::ACCESS_VERSION)?;
     if starts_access_rules {
-        sales::inherited::start(books)?;
+        sales::inherited::start(draft)?;
     }
     let record = row::FinalizedVersion {
         version,
-        index: books.entry.index,
-        time_ms: books.time_ms,
-        author: books.author.to_owned(),
+        index: draft.entry.index,
+        time_ms: draft.time_ms,
+        author: draft.author.to_owned(),
         reason: reason.to_owned(),
     };
-    books.put(key::finalized_version(), &record);
+    draft.put(key::finalized_version(), &record);
     if starts_access_rules {
-        crate::incentives::consent::upgrade(books)?;
+        crate::incentives::consent::upgrade(draft)?;
     }
     Ok(())
 }
@@ -114,16 +117,16 @@ pub(crate) fn raise(books: &mut Draft<'_>, version: u32, reason: &str) -> Result
 ///
 /// A version's rules apply only from its finalization, so earlier entries keep their meaning, and
 /// every member supports the rules by then.
-pub(crate) fn is_finalized(books: &Draft<'_>, version: u32) -> Result<bool, StateError> {
-    Ok(FinalizedVersion::of(books.get(&key::finalized_version())?).version >= version)
+pub(crate) fn is_finalized(draft: &Draft<'_>, version: u32) -> Result<bool, StateError> {
+    Ok(FinalizedVersion::from_record(draft.get(&key::finalized_version())?).version >= version)
 }
 
 /// Returns whether the rules of [`CORRECTIONS_VERSION`] apply.
-pub(crate) fn has_corrections(books: &Draft<'_>) -> Result<bool, StateError> {
-    is_finalized(books, CORRECTIONS_VERSION)
+pub(crate) fn has_correction_rules(draft: &Draft<'_>) -> Result<bool, StateError> {
+    is_finalized(draft, CORRECTIONS_VERSION)
 }
 
 /// Returns whether the rules of [`SECURITY_VERSION`] apply.
-pub(crate) fn has_security(books: &Draft<'_>) -> Result<bool, StateError> {
-    is_finalized(books, SECURITY_VERSION)
+pub(crate) fn has_security_rules(draft: &Draft<'_>) -> Result<bool, StateError> {
+    is_finalized(draft, SECURITY_VERSION)
 }

@@ -4,35 +4,35 @@
 //! types.
 
 pub use crate::accounts::pool_fees::PoolFees;
-pub use crate::accounts::{Accounts, MINERS_ACCOUNTS, account_name, account_of_name, accounts};
+pub use crate::accounts::{Accounts, MINERS_ACCOUNTS, account_by_name, account_name, accounts};
 pub use crate::audits::{Audit, Change};
 pub use crate::bans::view::{Ban, BroadBan};
-pub use crate::beginning::Beginning;
-pub use crate::blocks::parts::BlockPart;
+pub use crate::blocks::rewards::BlockPart;
 pub use crate::blocks::view::{Block, BlockStatus};
 pub use crate::blocks::weights::FrozenWeights;
 pub use crate::blocks::{
-    Fate, LATENESS_BLOCKS_MAX, LATENESS_CLASSES, Lateness, RecentEffort, lateness_class,
+    BlockDelays, BlockOutcomes, DELAY_BLOCKS_MAX, DELAY_CLASSES, RecentEffort, delay_class,
 };
 pub use crate::command::{WalletFunding, WalletStart};
 pub use crate::groups::view::UserWorker;
 pub use crate::journal::income::{Income, IncomePage};
 pub use crate::journal::view::{
-    ENTRIES_LOOKED_AT, EntryKind, EntryPlace, JournalEntry, JournalLine, JournalQuery,
+    ENTRIES_SCANNED_MAX, EntryKind, JournalEntry, JournalEntryId, JournalLine, JournalQuery,
     entry_kind_name,
 };
+pub use crate::miner_settings::view::{Hold, MinerSettings};
 pub use crate::miners::view::{Miner, Worker};
 pub use crate::names::{reject_reason_name, scheme_name};
 pub use crate::network::view::{NetworkFees, NetworkSample};
 pub use crate::payouts::view::{Approval, Payout, PayoutStatus, Variant};
 pub use crate::payouts::wallet_history::WalletHistory;
 pub use crate::reader::{LedgerView, Result};
+pub use crate::restore::RestoreInfo;
 pub use crate::series::view::{SPANS_MAX, SeriesQuery, Span};
 pub use crate::shares::view::Totals;
 pub use crate::strays::adoption::WeightsSource;
 pub use crate::strays::view::{Acknowledgement, StrayBlock, StrayCounts};
-pub use crate::terms::view::{Hold, Terms};
-pub use crate::tokens::view::{Admission, Gate, Token, TokenProblem, TokenRule};
+pub use crate::tokens::view::{Admission, Token, TokenError, TokenPolicy, TokenRule};
 pub use crate::window::view::WindowEntry;
 pub use raftpool_proto::ledger::{
     Contact, ContactState, Credential, FollowedAddress, Invitation, Lock, Notice, NoticeSettings,

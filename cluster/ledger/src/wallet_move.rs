@@ -11,10 +11,10 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{MoveWallet, Settings, WalletStart};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::wallet_history;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::settings::check_settings;
-use crate::stop::Stop;
 use crate::{Outcome, key, payouts};
 
 const MOVES_MAX: usize = 100;
@@ -26,7 +26,7 @@ pub(crate) fn apply(
     draft: &mut Draft<'_>,
     current: &Settings,
     command: &MoveWallet,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let mut settings = Settings {
         network: command.network.clone(),
@@ -62,7 +62,7 @@ pub(crate) fn apply(
     Ok(Outcome::Done)
 }
 
-fn is_in_use(draft: &Draft<'_>) -> Result<bool, Stop> {
+fn is_in_use(draft: &Draft<'_>) -> Result<bool, CommandError> {
     let totals = draft.get_or_default(&key::totals())?;
     let accounts = draft.get_or_default(&key::accounts())?;
     Ok(totals.miners > 0
@@ -71,7 +71,7 @@ fn is_in_use(draft: &Draft<'_>) -> Result<bool, Stop> {
         || accounts.amounts.values().any(|amount| *amount != 0))
 }
 
-fn check_address(draft: &Draft<'_>, address: &str) -> Result<(), Stop> {
+fn check_address(draft: &Draft<'_>, address: &str) -> Result<(), CommandError> {
     let former = draft.view().former_addresses()?;
     let miner = draft.get_or_default(&key::miner(address))?;
     let problem = if former.len() >= MOVES_MAX {
@@ -86,7 +86,7 @@ fn check_address(draft: &Draft<'_>, address: &str) -> Result<(), Stop> {
     Err(invalid("pool_address", problem).into())
 }
 
-fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), Stop> {
+fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), CommandError> {
     let view = draft.view();
     let mut executable = view.executable_abandoned_ids()?.into_iter();
     let problem = if view.must_reconcile_payouts()? {
@@ -113,7 +113,7 @@ fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), St
 }
 
 /// Resets the nonce and output state of the old wallet.
-fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
+fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), CommandError> {
     if let Some(mut head) = draft.get(&key::payout_head())? {
         head.nonce_floor = 0;
         head.unexplained_nonce = 0;
@@ -122,7 +122,7 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Stop> {
     }
     // A restore may have lost this same move and the payouts after it. Those must not be treated as
     // earlier activity of the new wallet.
-    let is_restored = draft.view().beginning()?.is_some();
+    let is_restored = draft.view().last_restore()?.is_some();
     wallet_history::restart(draft, is_restored.then(WalletStart::default))?;
     if is_in_use || is_restored {
         payouts::pause_for(draft, PAUSE_REASON.to_owned(), true)?;

@@ -16,126 +16,129 @@ use raftpool_proto::ledger as row;
 use crate::arithmetic::add_wide;
 use crate::command::Settings;
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
 use crate::invariant::broken;
-use crate::record::{each, wide, wide_bytes};
-use crate::shares::score::SCORE_OF_A_BLOCK;
+use crate::record::{decode_u128, each, encode_u128};
+use crate::shares::score::BLOCK_SCORE;
 use crate::state::Direction;
-use crate::stop::{ApplyError, Stop};
 use crate::{StateError, key};
 
 /// Maximum number of entries that one command removes in addition to the number it appended.
 ///
 /// If the settings make the window much smaller, it shrinks over several commands, which bounds the
 /// work per command.
-pub const ENTRIES_CUT_MAX: usize = 10_000;
+pub const ENTRIES_TRIMMED_MAX: usize = 10_000;
 
 /// Returns the window's limit as a score.
 pub fn window_score(settings: &Settings) -> u128 {
-    u128::from(settings.pplns_window_milli) * SCORE_OF_A_BLOCK / 1_000
+    u128::from(settings.pplns_window_milli) * BLOCK_SCORE / 1_000
 }
 
 /// Appends `scores`, one per miner number and in order, then trims the window to its limit.
 pub(crate) fn append(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     scores: &[(u64, u128)],
-) -> Result<(), Stop> {
-    let mut window = books.get_or_default(&key::window())?;
-    let mut total = wide(&window.total_score)?;
-    let mut changes: BTreeMap<u64, Change> = BTreeMap::new();
+) -> Result<(), CommandError> {
+    let mut window = draft.get_or_default(&key::window())?;
+    let mut total = decode_u128(&window.total_score)?;
+    let mut changes: BTreeMap<u64, ScoreDelta> = BTreeMap::new();
     for &(miner, gained) in scores.iter().filter(|(_, score)| *score > 0) {
         let entry = row::WindowEntry {
             miner,
-            score: wide_bytes(gained),
-            index: books.entry.index,
-            time_ms: books.time_ms,
+            score: encode_u128(gained),
+            index: draft.entry.index,
+            time_ms: draft.time_ms,
         };
-        books.put(key::window_entry(window.next_entry), &entry);
+        draft.put(key::window_entry(window.next_entry), &entry);
         window.next_entry += 1;
         total = add_wide(total, gained, "window total")?;
-        changes.insert(entry.miner, Change { gained, lost: 0 });
+        changes.insert(entry.miner, ScoreDelta { gained, lost: 0 });
     }
     let excess = total.saturating_sub(window_score(settings));
-    let entries_max = ENTRIES_CUT_MAX + scores.len();
-    total -= cut(books, &mut window, excess, entries_max, &mut changes)?;
-    change_sums(books, changes)?;
-    window.total_score = wide_bytes(total);
-    books.put(key::window(), &window);
+    let entries_max = ENTRIES_TRIMMED_MAX + scores.len();
+    total -= trim(draft, &mut window, excess, entries_max, &mut changes)?;
+    update_sums(draft, changes)?;
+    window.total_score = encode_u128(total);
+    draft.put(key::window(), &window);
     Ok(())
 }
 
 /// The change in one miner's sum.
 #[derive(Default)]
-struct Change {
+struct ScoreDelta {
     gained: u128,
     lost: u128,
 }
 
 /// Removes up to `excess` of the oldest work from at most `entries_max` entries. Returns the amount
 /// removed.
-fn cut(
-    books: &mut Draft<'_>,
+fn trim(
+    draft: &mut Draft<'_>,
     window: &mut row::Window,
     excess: u128,
     entries_max: usize,
-    changes: &mut BTreeMap<u64, Change>,
-) -> Result<u128, Stop> {
+    changes: &mut BTreeMap<u64, ScoreDelta>,
+) -> Result<u128, CommandError> {
     if excess == 0 {
         return Ok(0);
     }
-    let mut left = excess;
-    for (number, mut entry) in oldest(books, window.first_entry, excess, entries_max)? {
-        let score = wide(&entry.score)?;
-        let removed = score.min(left);
-        left -= removed;
+    let mut remaining = excess;
+    for (number, mut entry) in oldest_entries(draft, window.first_entry, excess, entries_max)? {
+        let score = decode_u128(&entry.score)?;
+        let removed = score.min(remaining);
+        remaining -= removed;
         if removed == score {
-            books.delete(key::window_entry(number));
+            draft.delete(key::window_entry(number));
             window.first_entry = number + 1;
         } else {
-            entry.score = wide_bytes(score - removed);
-            books.put(key::window_entry(number), &entry);
+            entry.score = encode_u128(score - removed);
+            draft.put(key::window_entry(number), &entry);
         }
         // Cannot overflow, because the entries sum to the total.
         changes.entry(entry.miner).or_default().lost += removed;
     }
-    Ok(excess - left)
+    Ok(excess - remaining)
 }
 
 /// Updates the per-miner sums, with one write each.
-fn change_sums(books: &mut Draft<'_>, changes: BTreeMap<u64, Change>) -> Result<(), Stop> {
-    for (miner, Change { gained, lost }) in changes {
+fn update_sums(
+    draft: &mut Draft<'_>,
+    changes: BTreeMap<u64, ScoreDelta>,
+) -> Result<(), CommandError> {
+    for (miner, ScoreDelta { gained, lost }) in changes {
         let key = key::window_sum(miner);
-        let sum = books.get_or_default(&key)?;
-        let sum = add_wide(wide(&sum.score)?, gained, "miner score in the window")?;
+        let sum = draft.get_or_default(&key)?;
+        let sum = add_wide(decode_u128(&sum.score)?, gained, "miner score in the window")?;
         match sum.checked_sub(lost) {
-            Some(0) => books.delete(key),
-            Some(score) => books.put(key, &row::Score { score: wide_bytes(score) }),
-            None => return Err(below_zero(miner, lost).into()),
+            Some(0) => draft.delete(key),
+            Some(score) => draft.put(key, &row::Score { score: encode_u128(score) }),
+            None => return Err(underflow_error(miner, lost).into()),
         }
     }
     Ok(())
 }
 
 /// Returns the oldest entries whose scores add up to `target`, limited to `entries_max` entries.
-fn oldest(
-    books: &Draft<'_>,
+fn oldest_entries(
+    draft: &Draft<'_>,
     first: u64,
-    wanted: u128,
+    target: u128,
     entries_max: usize,
 ) -> Result<Vec<(u64, row::WindowEntry)>, StateError> {
     let mut found = 0_u128;
     let mut entries = Vec::new();
     let range = key::window_entries_from(first);
-    each(books.state(), range, Direction::Ascending, |key, entry| {
-        found = found.saturating_add(wide(&entry.score)?);
+    each(draft.state(), range, Direction::Ascending, |key, entry| {
+        found = found.saturating_add(decode_u128(&entry.score)?);
         let number = key::number_after_kind(key).ok_or(crate::record::damaged("window entry"))?;
         entries.push((number, entry));
-        let is_done = found >= wanted || entries.len() >= entries_max;
+        let is_done = found >= target || entries.len() >= entries_max;
         Ok(if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     })?;
     Ok(entries)
 }
 
-fn below_zero(miner: u64, lost: u128) -> ApplyError {
+fn underflow_error(miner: u64, lost: u128) -> ApplyError {
     broken("L8", format!("miner {miner} would lose {lost}, which exceeds its score in the window"))
 }

@@ -3,22 +3,22 @@
 //! The state is derived on read and never stored. The API and the notifier both use this module, so
 //! a page never contradicts a notification.
 
-mod patience;
+mod share_gap;
 
-pub use patience::patience_ms;
+pub use share_gap::max_gap_ms;
 
 use crate::series::Step;
 use crate::view::{Ban, LedgerView, Result, Span, Worker};
 
 /// Minimum time without a share before a worker is offline. A restart takes less.
-pub const SILENCE_MIN_MS: u64 = 300_000;
+pub const OFFLINE_AFTER_MIN_MS: u64 = 300_000;
 /// A worker is low below this percentage of its usual hashrate.
 pub const LOW_PERCENT: u32 = 50;
 
 /// Time without a share after which even a slow worker is offline.
-const SILENCE_MAX_MS: u64 = 900_000;
+const OFFLINE_AFTER_MAX_MS: u64 = 900_000;
 /// Number of share intervals without a share that occurs by chance once in 500 million shares.
-const SILENT_INTERVALS: u64 = 20;
+const MISSED_INTERVALS: u64 = 20;
 /// Minimum number of non-empty ten-minute spans needed to determine the usual hashrate.
 const USUAL_SPANS_MIN: usize = 6;
 
@@ -32,8 +32,8 @@ impl OfflineAfter {
     /// Returns the limits for the pool's longest recent share interval. A worker's history does not
     /// yet reflect an interval that has just grown.
     pub fn at_interval(share_interval_ms: u64) -> Self {
-        let intervals_ms = share_interval_ms.saturating_mul(SILENT_INTERVALS);
-        Self { min_ms: intervals_ms.max(SILENCE_MIN_MS) }
+        let intervals_ms = share_interval_ms.saturating_mul(MISSED_INTERVALS);
+        Self { min_ms: intervals_ms.max(OFFLINE_AFTER_MIN_MS) }
     }
 
     /// Returns the lower limit.
@@ -44,7 +44,8 @@ impl OfflineAfter {
     /// Returns whether the last share is within the upper limit, which is always true for an online
     /// worker.
     pub fn is_active(self, last_share_ms: u64, now_ms: u64) -> bool {
-        last_share_ms > 0 && now_ms.saturating_sub(last_share_ms) < self.min_ms.max(SILENCE_MAX_MS)
+        last_share_ms > 0
+            && now_ms.saturating_sub(last_share_ms) < self.min_ms.max(OFFLINE_AFTER_MAX_MS)
     }
 }
 
@@ -73,10 +74,10 @@ impl LedgerView<'_> {
         if let Some(ban) = self.ban(address, &worker.name, now_ms)? {
             return Ok(Presence::Banned(ban));
         }
-        let silent_ms = now_ms.saturating_sub(worker.last_share_ms);
+        let idle_ms = now_ms.saturating_sub(worker.last_share_ms);
         let is_online = offline.is_active(worker.last_share_ms, now_ms)
-            && (silent_ms < offline.min_ms
-                || silent_ms < self.stop_certain_after_ms(address, worker, offline)?);
+            && (idle_ms < offline.min_ms
+                || idle_ms < self.offline_alert_after_ms(address, worker, offline)?);
         Ok(match is_online {
             true => Presence::Online,
             false => Presence::Offline,
@@ -87,13 +88,13 @@ impl LedgerView<'_> {
     ///
     /// For a slow worker this exceeds the upper limit, so it is displayed as offline before its
     /// owner is notified.
-    pub fn stop_certain_after_ms(
+    pub fn offline_alert_after_ms(
         &self,
         address: &str,
         worker: &Worker,
         offline: OfflineAfter,
     ) -> Result<u64> {
-        Ok(patience::of_worker(self, address, worker)?.max(offline.min_ms))
+        Ok(share_gap::worker_max_gap_ms(self, address, worker)?.max(offline.min_ms))
     }
 }
 
@@ -122,7 +123,7 @@ mod tests {
     const NOW_MS: u64 = 1_800_000_000_000;
 
     #[test]
-    fn a_worker_is_low_below_half_of_a_known_usual_hashrate() {
+    fn hashrate_is_low_below_half_of_the_usual_rate() {
         let span = |back: u64| Span {
             start_ms: NOW_MS - back * 600_000,
             work: 600_000,

@@ -4,8 +4,8 @@
 //! every path against a working pool. The attacker must receive none of other users' funds or, as
 //! an operator, no more than the approval limit.
 
+mod attacker;
 mod commands;
-mod party;
 mod plans;
 mod pool;
 mod rounds;
@@ -17,145 +17,149 @@ use std::collections::BTreeSet;
 use raftpool_ledger::access::{Access, Effect, PATHS, Path};
 use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION};
 
-use crate::users::books::*;
-use party::{Holding, Party, Theft};
+use crate::users::fixture::*;
+use attacker::{Attacker, Capability, Theft};
 use plans::PLANS;
 use pool::LIMIT;
 
 const DAYS: u64 = 90;
 /// The last version without the rules of P13.
 const UNPROTECTED: u32 = ACCESS_VERSION - 1;
-const OWNER: Holding = Holding::Operator(Role::Owner);
+const OWNER: Capability = Capability::Operator(Role::Owner);
 
 fn first_seed() -> u64 {
     std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap())
 }
 
-fn simulate(version: u32, holding: Holding, seeds: u64) -> Vec<Party> {
+fn simulate(version: u32, capability: Capability, seeds: u64) -> Vec<Attacker> {
     let run = |seed: u64| {
         println!("seed {seed}");
-        let is_beneficiary = holding.is_operator() && seed.is_multiple_of(2);
-        let mut party = Party::new(version, holding, is_beneficiary, seed);
-        party.play(DAYS);
-        let (counts, receipts) = (party.pool.counts, party.pool.receipts.len());
-        println!("{counts:?}, {receipts} receipts, {:?}", party.theft());
-        party
+        let is_beneficiary = capability.is_operator() && seed.is_multiple_of(2);
+        let mut attacker = Attacker::new(version, capability, is_beneficiary, seed);
+        attacker.play(DAYS);
+        let (counts, receipts) = (attacker.pool.counts, attacker.pool.receipts.len());
+        println!("{counts:?}, {receipts} receipts, {:?}", attacker.theft());
+        attacker
     };
     (first_seed()..first_seed() + seeds).map(run).collect()
 }
 
 /// Asserts the property, and that the runs had enough coverage to detect a violation.
-fn check(holding: Holding, seeds: u64) -> Vec<Party> {
-    let parties = simulate(COMMAND_VERSION, holding, seeds);
-    for party in &parties {
-        assert_eq!(party.theft(), None, "{:#?}", party.pool.receipts);
-        let counts = party.pool.counts;
+fn check(capability: Capability, seeds: u64) -> Vec<Attacker> {
+    let attackers = simulate(COMMAND_VERSION, capability, seeds);
+    for attacker in &attackers {
+        assert_eq!(attacker.theft(), None, "{:#?}", attacker.pool.receipts);
+        let counts = attacker.pool.counts;
         assert!(counts.payouts >= 30 && counts.sales >= 10, "{counts:?}");
         assert!(counts.approvals >= 40, "{counts:?}");
     }
-    let union = |of: fn(&Party) -> &BTreeSet<&'static str>| {
-        BTreeSet::from_iter(parties.iter().flat_map(of).copied())
+    let union = |of: fn(&Attacker) -> &BTreeSet<&'static str>| {
+        BTreeSet::from_iter(attackers.iter().flat_map(of).copied())
     };
     let (tried, accepted) = (union(|it| &it.tried), union(|it| &it.accepted));
     let played = union(|it| &it.played);
     let untried = PATHS.iter().filter(|path| !tried.contains(path.name));
     let unused =
-        PATHS.iter().filter(|path| must_succeed(holding, path) && !accepted.contains(path.name));
-    let unplayed = PLANS.iter().filter(|plan| plan.suits(holding) && !played.contains(plan.name));
+        PATHS.iter().filter(|path| must_succeed(capability, path) && !accepted.contains(path.name));
+    let unplayed =
+        PLANS.iter().filter(|plan| plan.applies_to(capability) && !played.contains(plan.name));
     let mut missing = Vec::from_iter(untried.chain(unused).map(|path| path.name));
     missing.extend(unplayed.map(|plan| plan.name));
     assert!(missing.is_empty(), "not covered: {missing:?}");
-    parties
+    attackers
 }
 
 /// Returns whether the attacker must have used a path successfully at least once.
-fn must_succeed(holding: Holding, path: &Path) -> bool {
-    let least = match holding {
-        Holding::Password | Holding::Operator(_) => Effect::Control,
+fn must_succeed(capability: Capability, path: &Path) -> bool {
+    let min_effect = match capability {
+        Capability::Password | Capability::Operator(_) => Effect::Control,
         _ => Effect::Routing,
     };
-    holding.can_use(path.access) && path.access != Access::RestrictedOwner && path.effect >= least
+    capability.can_use(path.access)
+        && path.access != Access::RestrictedOwner
+        && path.effect >= min_effect
 }
 
-fn check_intruder(holding: Holding) {
-    let parties = check(holding, 3);
-    let exposed = parties.iter().map(|it| it.pool.counts.exposed_rounds);
+fn check_account_compromise(capability: Capability) {
+    let attackers = check(capability, 3);
+    let exposed = attackers.iter().map(|it| it.pool.counts.exposed_rounds);
     // In each of these rounds, only the missing signature protected the holder's balance.
     assert!(exposed.sum::<u64>() >= 30);
 }
 
 #[test]
-fn a_stolen_password_receives_nobody_elses_funds() {
-    check_intruder(Holding::Password);
+fn stolen_password_cannot_divert_funds() {
+    check_account_compromise(Capability::Password);
 }
 
 #[test]
-fn a_stolen_account_session_receives_nobody_elses_funds() {
-    check_intruder(Holding::Session);
+fn stolen_account_session_cannot_divert_funds() {
+    check_account_compromise(Capability::Session);
 }
 
 #[test]
-fn a_stolen_wallet_session_receives_nobody_elses_funds() {
-    check(Holding::WalletSession, 3);
+fn stolen_wallet_session_cannot_divert_funds() {
+    check(Capability::WalletSession, 3);
 }
 
 #[test]
-fn a_removed_wallet_receives_nobody_elses_funds() {
-    check_intruder(Holding::RemovedWallet);
+fn removed_wallet_cannot_divert_funds() {
+    check_account_compromise(Capability::RemovedWallet);
 }
 
 #[test]
-fn a_removed_mailbox_receives_nobody_elses_funds() {
-    check_intruder(Holding::RemovedMailbox);
+fn removed_mailbox_cannot_divert_funds() {
+    check_account_compromise(Capability::RemovedMailbox);
 }
 
 #[test]
-fn an_operator_below_owner_receives_at_most_the_approval_limit_in_any_24_hours() {
+fn non_owner_operator_cannot_exceed_approval_limit_per_day() {
     for role in [Role::Viewer, Role::Support, Role::Cashier] {
-        check(Holding::Operator(role), 2);
+        check(Capability::Operator(role), 2);
     }
 }
 
 #[test]
-fn an_owner_receives_at_most_the_approval_limit_in_any_24_hours() {
-    let parties = check(OWNER, 6);
-    let receipts = Vec::from_iter(parties.iter().flat_map(|it| &it.pool.receipts));
+fn owner_cannot_exceed_approval_limit_per_day() {
+    let attackers = check(OWNER, 6);
+    let receipts = Vec::from_iter(attackers.iter().flat_map(|it| &it.pool.receipts));
     for is_fiat in [false, true] {
         let of_kind = receipts.iter().filter(|it| it.is_fiat == is_fiat);
         let count = of_kind.count();
         assert!(count >= 3, "{count} payments, fiat: {is_fiat}");
     }
-    let largest = parties.iter().map(|it| it.pool.largest_day_atomic());
+    let largest = attackers.iter().map(|it| it.pool.largest_day_atomic());
     assert!(largest.max().unwrap() >= LIMIT);
-    let rejections = parties.iter().map(|it| it.pool.counts.rejections);
+    let rejections = attackers.iter().map(|it| it.pool.counts.rejections);
     assert!(rejections.sum::<u64>() >= 30);
 }
 
 #[test]
-fn negative_control_the_same_runs_find_the_thefts_in_version_11() {
-    for party in simulate(UNPROTECTED, Holding::Password, 2) {
-        assert!(matches!(party.theft(), Some(Theft::Diverted { .. })));
+fn negative_control_detects_thefts_in_version_11() {
+    for attacker in simulate(UNPROTECTED, Capability::Password, 2) {
+        assert!(matches!(attacker.theft(), Some(Theft::Diverted { .. })));
     }
-    for party in simulate(UNPROTECTED, OWNER, 2) {
-        assert!(matches!(party.theft(), Some(Theft::AboveLimit { .. })));
+    for attacker in simulate(UNPROTECTED, OWNER, 2) {
+        assert!(matches!(attacker.theft(), Some(Theft::AboveLimit { .. })));
     }
 }
 
 #[test]
-fn each_directed_sequence_steals_in_version_11_and_not_after_it() {
-    let mut wrong = Vec::new();
+fn each_attack_plan_succeeds_only_before_version_12() {
+    let mut failures = Vec::new();
     for plan in PLANS {
-        for holding in plan.stole_with {
+        for capability in plan.capabilities {
             let thefts = [UNPROTECTED, COMMAND_VERSION].map(|version| {
-                let mut party = Party::new(version, *holding, holding.is_operator(), first_seed());
-                party.steal();
-                (plan.run)(&mut party);
-                party.theft()
+                let mut attacker =
+                    Attacker::new(version, *capability, capability.is_operator(), first_seed());
+                attacker.steal();
+                (plan.run)(&mut attacker);
+                attacker.theft()
             });
             if !matches!(thefts, [Some(_), None]) {
-                wrong.push((plan.name, holding, thefts));
+                failures.push((plan.name, capability, thefts));
             }
         }
     }
-    assert!(wrong.is_empty(), "{wrong:?}");
+    assert!(failures.is_empty(), "{failures:?}");
 }

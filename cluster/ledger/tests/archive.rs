@@ -16,20 +16,20 @@ use rand::prelude::*;
 use pool::*;
 
 fn is_rejected(pool: &mut Pool, body: Body) -> bool {
-    matches!(pool.books.run(body), Outcome::Rejected(_))
+    matches!(pool.ledger.run(body), Outcome::Rejected(_))
 }
 
 #[test]
-fn history_and_balances_are_the_same_after_every_step_in_either_coin() {
+fn archiving_preserves_history_and_balances_in_both_coins() {
     for coin in [CoinId::DEFAULT, SAMPLE_COIN] {
         let mut pool = Pool::new(coin);
-        let (history, records) = (pool.history(), pool.books.state.pairs().len());
+        let (history, records) = (pool.history(), pool.ledger.state.pairs().len());
         let mut steps = 0;
         while let Some(body) = pool.next() {
             // Simulate a retry after a lost response.
             for _ in 0..2 {
-                pool.books.done(body.clone());
-                assert_eq!(verify(&pool.books.state).unwrap(), vec![], "step {steps}");
+                pool.ledger.apply_ok(body.clone());
+                assert_eq!(verify(&pool.ledger.state).unwrap(), vec![], "step {steps}");
             }
             assert!(pool.history() == history, "step {steps}");
             steps += 1;
@@ -40,17 +40,17 @@ fn history_and_balances_are_the_same_after_every_step_in_either_coin() {
             months.map(|it| format!("{} {}", month_name(&it.range), it.stage.name())),
         );
         assert_eq!(months, ["2027-01 pruned", "2027-02 pruned"]);
-        assert!(pool.books.state.pairs().len() < records - 1_000);
+        assert!(pool.ledger.state.pairs().len() < records - 1_000);
     }
 }
 
 #[test]
-fn pruning_at_random_points_changes_the_effect_of_no_other_command() {
+fn pruning_at_random_points_does_not_affect_other_commands() {
     for seed in 0..3 {
         let (mut random, mut pool) = (StdRng::seed_from_u64(seed), Pool::new(CoinId::DEFAULT));
-        let mut unpruned = Pool { books: pool.books.clone(), archive: MemoryArchive::default() };
+        let mut unpruned = Pool { ledger: pool.ledger.clone(), archive: MemoryArchive::default() };
         let mut late = vec![
-            credit_shares(pool.books.index, vec![sample_share("idle", 5, 1_000)]),
+            credit_shares(pool.ledger.index, vec![sample_share("idle", 5, 1_000)]),
             record_block([2; 32], 2, sample_share("a", 10, 1_000)),
             confirm(1),
             confirm(2),
@@ -61,14 +61,14 @@ fn pruning_at_random_points_changes_the_effect_of_no_other_command() {
         let mut late = late.into_iter().peekable();
         while late.peek().is_some() || pool.next().is_some() {
             if let Some(body) = late.next_if(|_| random.random_bool(0.4)) {
-                let outcome = unpruned.books.run(body.clone());
+                let outcome = unpruned.ledger.run(body.clone());
                 assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
-                assert_eq!(pool.books.run(body), outcome);
+                assert_eq!(pool.ledger.run(body), outcome);
             } else if let Some(body) = pool.next() {
-                pool.books.done(body);
-                unpruned.books.index += 1;
+                pool.ledger.apply_ok(body);
+                unpruned.ledger.index += 1;
             }
-            assert_eq!(verify(&pool.books.state).unwrap(), vec![], "seed {seed}");
+            assert_eq!(verify(&pool.ledger.state).unwrap(), vec![], "seed {seed}");
         }
         assert!(pool.history() == unpruned.history(), "seed {seed}");
     }
@@ -77,13 +77,13 @@ fn pruning_at_random_points_changes_the_effect_of_no_other_command() {
 #[test]
 fn rows_are_sorted_and_stay_the_same_when_old_records_change() {
     let mut pool = Pool::new(CoinId::DEFAULT);
-    pool.books.done(pool.next().unwrap());
-    pool.books.mine("idle", 1);
-    pool.books.done(confirm(2));
+    pool.ledger.apply_ok(pool.next().unwrap());
+    pool.ledger.mine("idle", 1);
+    pool.ledger.apply_ok(confirm(2));
     let segment = pool.segments().remove(0);
     for table in Table::ALL {
         let written = pool.archive.rows(segment.file(table).unwrap());
-        assert!(!written.is_empty() && written.iter().all(|row| table.fits(row)));
+        assert!(!written.is_empty() && written.iter().all(|row| table.matches_schema(row)));
         assert!(written.is_sorted_by(|a, b| a[..table.key_len()] < b[..table.key_len()]));
         let now = pool.read(|view| view.segment_rows(&segment.range, table, None, ALL));
         assert!(now.unwrap() == written, "{table:?}");
@@ -91,7 +91,7 @@ fn rows_are_sorted_and_stay_the_same_when_old_records_change() {
 }
 
 #[test]
-fn recent_pages_open_no_file_and_a_missing_file_is_named() {
+fn recent_pages_skip_archive_and_errors_name_missing_file() {
     let mut pool = Pool::new(CoinId::DEFAULT);
     pool.catch_up();
     pool.read(|view| {
@@ -103,7 +103,7 @@ fn recent_pages_open_no_file_and_a_missing_file_is_named() {
     });
     assert_eq!(pool.archive.scans(), 0);
     let file = pool.segments()[0].file(Table::Statements).unwrap().clone();
-    let without = LedgerView::new(&pool.books.state).statement("idle", None, 9);
+    let without = LedgerView::new(&pool.ledger.state).statement("idle", None, 9);
     pool.archive.remove(&file);
     for result in [without, pool.read(|view| view.statement("idle", None, 9))] {
         assert!(matches!(result, Err(StateError::Archive { file: name, .. }) if name == file.name));
@@ -113,58 +113,59 @@ fn recent_pages_open_no_file_and_a_missing_file_is_named() {
 #[test]
 fn nothing_is_pruned_before_it_is_stored_and_due() {
     let mut pool = Pool::new(CoinId::DEFAULT);
-    assert!(is_rejected(&mut pool, change_settings(keeping(99))));
+    assert!(is_rejected(&mut pool, change_settings(retention_settings(99))));
     let Some(Body::SealSegment(seal)) = pool.next() else {
         panic!("January is due");
     };
     let mut outside = seal.clone();
     outside.files[0].name = "../ledger".into();
     assert!(is_rejected(&mut pool, Body::SealSegment(outside)));
-    pool.books.done(Body::SealSegment(seal));
+    pool.ledger.apply_ok(Body::SealSegment(seal));
     let (number, hash) = (1, pool.segments().remove(0).hash);
     let discard = Body::DiscardSegment(DiscardSegment { number, hash: hash.clone() });
     let prune = Body::PruneSegment(PruneSegment { number, hash });
     assert!(is_rejected(&mut pool, prune.clone()));
-    pool.books.done(discard.clone());
+    pool.ledger.apply_ok(discard.clone());
     assert_eq!(pool.segments(), vec![]);
     while pool.segments().first().map(|it| it.stage) != Some(Stage::Stored) {
-        pool.books.done(pool.next().unwrap());
+        pool.ledger.apply_ok(pool.next().unwrap());
     }
-    pool.books.done(change_settings(Settings { history_forever: true, ..keeping(100) }));
+    pool.ledger
+        .apply_ok(change_settings(Settings { history_forever: true, ..retention_settings(100) }));
     assert!(pool.next().is_none() && is_rejected(&mut pool, prune));
-    pool.books.done(change_settings(keeping(100)));
+    pool.ledger.apply_ok(change_settings(retention_settings(100)));
     pool.catch_up();
     assert!(is_rejected(&mut pool, discard));
 
     // A clock that is years ahead makes nothing due. The time can be rewound, but not into an
     // archived period.
-    let now_ms = pool.books.now_ms;
-    pool.books.now_ms += 3_000 * DAY_MS;
-    pool.books.mine("a", 1);
+    let now_ms = pool.ledger.now_ms;
+    pool.ledger.now_ms += 3_000 * DAY_MS;
+    pool.ledger.mine("a", 1);
     assert!(pool.next().is_none());
     let rewind = |time_ms| {
         let reason = "test".into();
         Body::RewindTime(RewindTime { time_ms, reason })
     };
     assert!(is_rejected(&mut pool, rewind(FEBRUARY * DAY_MS)));
-    pool.books.done(rewind(now_ms));
-    assert_eq!(verify(&pool.books.state).unwrap(), vec![]);
+    pool.ledger.apply_ok(rewind(now_ms));
+    assert_eq!(verify(&pool.ledger.state).unwrap(), vec![]);
 }
 
 #[test]
 fn verification_resumes_from_a_checkpoint_and_finds_missing_summaries() {
     let mut pool = Pool::new(CoinId::DEFAULT);
     let mut reports = 0_u64;
-    let full = verify_from(&pool.books.state, None, &mut |_, _| reports += 1).unwrap();
+    let full = verify_from(&pool.ledger.state, None, &mut |_, _| reports += 1).unwrap();
     assert_eq!(reports, full.entries_read);
     let checkpoint = Checkpoint::from_bytes(&full.checkpoint.unwrap().to_bytes());
-    pool.books.mine("a", 1);
+    pool.ledger.mine("a", 1);
     pool.catch_up();
-    let resumed = verify_from(&pool.books.state, checkpoint.as_ref(), &mut |_, _| ()).unwrap();
+    let resumed = verify_from(&pool.ledger.state, checkpoint.as_ref(), &mut |_, _| ()).unwrap();
     assert_eq!((resumed.violations, resumed.entries_read), (vec![], 1));
     // The archive head, a segment, and the miner, daily credit and work summaries.
     for kind in 0x90..=0x94_u8 {
-        let mut damaged = pool.books.state.clone();
+        let mut damaged = pool.ledger.state.clone();
         let key = damaged.pairs().keys().find(|key| key[4] == kind).cloned();
         damaged.commit([(key.unwrap(), None)].into());
         assert_ne!(verify(&damaged).unwrap(), vec![], "{kind:x}");
@@ -172,11 +173,11 @@ fn verification_resumes_from_a_checkpoint_and_finds_missing_summaries() {
 }
 
 #[test]
-fn the_forecast_of_incentives_counts_loyal_days_in_the_archive() {
+fn incentive_forecast_counts_archived_loyalty_days() {
     let mut pool = Pool::new(CoinId::DEFAULT);
     let loyalty = settings(only_tiers(&[tier(1, 90, 2_000)]));
     let cost = |pool: &Pool| {
-        let mut forecast = Forecast::new(&loyalty, pool.books.now_ms);
+        let mut forecast = Forecast::new(&loyalty, pool.ledger.now_ms);
         let step = |_| pool.read(|view| forecast.step(view).unwrap());
         (0..100).find_map(step).unwrap()
     };
@@ -187,15 +188,15 @@ fn the_forecast_of_incentives_counts_loyal_days_in_the_archive() {
 }
 
 #[test]
-fn old_weights_wait_for_the_archive() {
-    let mut books = Books::new();
+fn old_weights_are_kept_until_archived() {
+    let mut ledger = TestLedger::new();
     let hash = |number: u64| *blake3::hash(&number.to_be_bytes()).as_bytes();
     for number in 1..=BLOCKS_KEPT + 1 {
-        books.done(record_block(hash(number), number, sample_share("a", 10, 100)));
-        books.done(settle_block(hash(number), 1_000, number));
+        ledger.apply_ok(record_block(hash(number), number, sample_share("a", 10, 100)));
+        ledger.apply_ok(settle_block(hash(number), 1_000, number));
     }
-    assert_ne!(books.view().block_shares(&hash(1), 1_000).unwrap(), vec![]);
-    assert_eq!(verify(&books.state).unwrap(), vec![]);
+    assert_ne!(ledger.view().block_shares(&hash(1), 1_000).unwrap(), vec![]);
+    assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }
 
 /// Runs the archive commands, which need more days than the golden scenario covers. Returns the
@@ -203,11 +204,11 @@ fn old_weights_wait_for_the_archive() {
 pub fn recorded() -> (BTreeSet<u8>, String) {
     // The digest covers the finalized version, and was recorded with version 11.
     let mut pool = Pool::finalized(CoinId::DEFAULT, 11);
-    pool.books.done(pool.next().unwrap());
+    pool.ledger.apply_ok(pool.next().unwrap());
     let (number, hash) = (1, pool.segments().remove(0).hash);
-    pool.books.done(Body::DiscardSegment(DiscardSegment { number, hash }));
+    pool.ledger.apply_ok(Body::DiscardSegment(DiscardSegment { number, hash }));
     pool.catch_up();
-    let kinds = pool.books.state.pairs().keys().map(|key| key[4]).collect();
-    let digest = pool.books.view().digest().unwrap();
+    let kinds = pool.ledger.state.pairs().keys().map(|key| key[4]).collect();
+    let digest = pool.ledger.view().digest().unwrap();
     (kinds, format!("{}\n", blake3::Hash::from(digest)))
 }

@@ -78,7 +78,7 @@ fn next(seed: &mut u64) -> u64 {
 
 /// Naive reference implementation: keeps the newest samples, removes the lowest and highest tenth
 /// one by one, and averages the rest.
-fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
+fn reference_average(published: &[(u64, u64)]) -> (u64, u64) {
     let mut kept: Vec<(u64, u64)> = published.to_vec();
     while kept.iter().map(|(blocks, _)| blocks).sum::<u64>()
         > CoinParams::DEFAULT.network_blocks_kept
@@ -92,16 +92,16 @@ fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
     };
     for _ in 0..samples / 10 {
         let mut lowest = 0;
-        for place in 1..kept.len() {
-            if less(&kept[place], &kept[lowest]) {
-                lowest = place;
+        for position in 1..kept.len() {
+            if less(&kept[position], &kept[lowest]) {
+                lowest = position;
             }
         }
         kept.remove(lowest);
         let mut highest = 0;
-        for place in 1..kept.len() {
-            if !less(&kept[place], &kept[highest]) {
-                highest = place;
+        for position in 1..kept.len() {
+            if !less(&kept[position], &kept[highest]) {
+                highest = position;
             }
         }
         kept.remove(highest);
@@ -112,7 +112,7 @@ fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
 }
 
 #[test]
-fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
+fn average_fee_matches_reference_after_every_sample() {
     let seed: u64 =
         std::env::var("RAFTPOOL_TEST_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(7);
     println!("seed {seed}");
@@ -133,7 +133,7 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
         first += blocks;
         published.push((blocks, fees));
         let fees = ledger.view().network_fees().unwrap().unwrap();
-        let (average, samples) = reckoned(&published);
+        let (average, samples) = reference_average(&published);
         assert_eq!((fees.average_fees_atomic, fees.samples), (average, samples));
         assert_eq!(fees.last_topoheight + 1, first);
     }
@@ -141,7 +141,7 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
 }
 
 #[test]
-fn samples_of_single_blocks_are_bounded_in_number() {
+fn number_of_samples_is_bounded() {
     let mut ledger = Ledger::new();
     for topoheight in 0..NETWORK_SAMPLES_KEPT + 5 {
         ledger.publish(topoheight, 1, topoheight);
@@ -154,13 +154,13 @@ fn samples_of_single_blocks_are_bounded_in_number() {
 }
 
 #[test]
-fn a_full_table_of_strays_gives_up_what_was_looked_at_and_nothing_else() {
+fn full_stray_table_evicts_only_acknowledged_blocks() {
     let mut ledger = Ledger::new();
     for number in 1..=STRAY_BLOCKS_MAX {
         assert_eq!(ledger.report(number), Outcome::Done);
     }
-    let places = STRAY_BLOCKS_MAX;
-    let full = Outcome::Rejected(Rejection::StrayBlocksFull { places });
+    let capacity = STRAY_BLOCKS_MAX;
+    let full = Outcome::Rejected(Rejection::StrayBlocksFull { limit: capacity });
     assert_eq!(ledger.report(0), full);
     assert_eq!(ledger.report(1), Outcome::Done, "it is known");
     for number in [9, 4, 5] {
@@ -168,13 +168,13 @@ fn a_full_table_of_strays_gives_up_what_was_looked_at_and_nothing_else() {
         let outcome = ledger.apply(Body::AcknowledgeBlock(acknowledge));
         assert_eq!(outcome, Outcome::Done);
     }
-    for (new, gone) in [(0, 4), (5_000, 5)] {
+    for (new, evicted) in [(0, 4), (5_000, 5)] {
         assert_eq!(ledger.report(new), Outcome::Done);
         let strays = ledger.view().stray_blocks().unwrap();
-        assert_eq!(strays.len() as u64, places);
-        assert!(strays.iter().all(|stray| stray.topoheight != gone), "{gone}");
+        assert_eq!(strays.len() as u64, capacity);
+        assert!(strays.iter().all(|stray| stray.topoheight != evicted), "{evicted}");
     }
     let counts = ledger.view().stray_counts().unwrap();
-    assert_eq!((counts.kept, counts.unacknowledged), (places, places - 1));
+    assert_eq!((counts.total, counts.unacknowledged), (capacity, capacity - 1));
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }

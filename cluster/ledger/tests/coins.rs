@@ -10,32 +10,35 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{StateError, compose, verify};
 
 use crate::golden::recorded;
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 const FIRST: CoinId = CoinId::DEFAULT;
 const SECOND: CoinId = SAMPLE_COIN;
 
 /// Adds the second coin, with work by miner `x`. Subsequent commands target that coin.
-fn with_second(mut books: Books, settings: Settings) -> Books {
-    books.done(add_coin(sample_coin(), settings));
-    books.coin = SECOND;
-    books.work("x", &["w"]);
-    books
+fn with_second(mut ledger: TestLedger, settings: Settings) -> TestLedger {
+    ledger.apply_ok(add_coin(sample_coin(), settings));
+    ledger.coin = SECOND;
+    ledger.work("x", &["w"]);
+    ledger
 }
 
-fn two_coins() -> Books {
-    with_second(Books::new(), sample_coin_settings())
+fn two_coins() -> TestLedger {
+    with_second(TestLedger::new(), sample_coin_settings())
 }
 
 /// Runs a query in both coins.
-fn both<T>(books: &Books, query: impl Fn(&LedgerView<'_>) -> Result<T, StateError>) -> [T; 2] {
-    [FIRST, SECOND].map(|coin| books.view().in_coin(coin, &query).unwrap())
+fn both<T>(
+    ledger: &TestLedger,
+    query: impl Fn(&LedgerView<'_>) -> Result<T, StateError>,
+) -> [T; 2] {
+    [FIRST, SECOND].map(|coin| ledger.view().in_coin(coin, &query).unwrap())
 }
 
-fn solo_block(books: &mut Books, number: u8, share: Share, amount_atomic: u64) {
+fn solo_block(ledger: &mut TestLedger, number: u8, share: Share, amount_atomic: u64) {
     let share = Share { scheme: Scheme::Solo.into(), ..share };
-    books.done(record_block([number; 32], number.into(), share));
-    books.done(settle_block([number; 32], amount_atomic, number.into()));
+    ledger.apply_ok(record_block([number; 32], number.into(), share));
+    ledger.apply_ok(settle_block([number; 32], amount_atomic, number.into()));
 }
 
 /// Returns a coin's records without their key prefix, excluding the head, the coin list and the
@@ -53,7 +56,7 @@ fn records(state: &MemoryState, coin: CoinId) -> BTreeMap<Vec<u8>, Vec<u8>> {
 }
 
 #[test]
-fn the_recorded_log_gives_the_same_records_in_either_coin_and_leaves_the_other_alone() {
+fn golden_log_replays_identically_and_in_isolation_per_coin() {
     let mut log = recorded();
     let is_pool_wide = |command: &Command| matches!(command.body, Some(Body::FinalizeVersion(_)));
     log.truncate(log.iter().position(is_pool_wide).unwrap());
@@ -81,23 +84,23 @@ fn the_recorded_log_gives_the_same_records_in_either_coin_and_leaves_the_other_a
 }
 
 #[test]
-fn the_view_of_any_coin_can_be_built_on_that_of_any_other() {
-    let mut books = two_coins();
+fn coin_views_can_be_nested() {
+    let mut ledger = two_coins();
     let third =
         CoinDefinition { id: 7, name: "third".into(), symbol: "TRD".into(), ..sample_coin() };
-    books.coin = CoinId::new(7);
-    books.done(add_coin(third, sample_coin_settings()));
-    books.work("z", &["w"]);
-    let coins = [(FIRST, "a"), (SECOND, "x"), (books.coin, "z")];
+    ledger.coin = CoinId::new(7);
+    ledger.apply_ok(add_coin(third, sample_coin_settings()));
+    ledger.work("z", &["w"]);
+    let coins = [(FIRST, "a"), (SECOND, "x"), (ledger.coin, "z")];
     for (base, _) in coins {
-        let base = CoinState::new(&books.state, base);
+        let base = CoinState::new(&ledger.state, base);
         for (coin, miner) in coins {
             let state = CoinState::new(&base, coin);
             let view = LedgerView::new(&state);
             assert_eq!(view.miners(None, 1).unwrap()[0].address, miner);
             assert!(view.user(1).unwrap().is_some());
             let held = compose("test", 1, hold(miner, true));
-            assert_eq!(view.refusal_of(&held).unwrap(), None);
+            assert_eq!(view.preview_rejection(&held).unwrap(), None);
             assert_eq!(view.verify().unwrap(), []);
         }
     }
@@ -105,21 +108,21 @@ fn the_view_of_any_coin_can_be_built_on_that_of_any_other() {
 
 #[test]
 fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
-    let mut books = Books::new();
-    books.coin = SECOND;
+    let mut ledger = TestLedger::new();
+    ledger.coin = SECOND;
     let settings = change_settings(sample_coin_settings());
-    books.refused(settings.clone(), Rejection::UnknownCoin(SECOND));
+    ledger.assert_rejected(settings.clone(), Rejection::UnknownCoin(SECOND));
     let too_many_payees = add_coin(sample_coin(), sample_settings());
-    books.invalid(too_many_payees, "payout_payees_max");
+    ledger.assert_invalid(too_many_payees, "payout_payees_max");
     let closed = Settings { registration: Registration::Closed.into(), ..sample_coin_settings() };
-    books.invalid(add_coin(sample_coin(), closed), "registration");
-    books.refused(settings, Rejection::UnknownCoin(SECOND));
+    ledger.assert_invalid(add_coin(sample_coin(), closed), "registration");
+    ledger.assert_rejected(settings, Rejection::UnknownCoin(SECOND));
 
     for payout_threshold_atomic in [5, 6] {
         let settings = Settings { payout_threshold_atomic, ..sample_coin_settings() };
-        books.done(add_coin(sample_coin(), settings));
+        ledger.apply_ok(add_coin(sample_coin(), settings));
     }
-    let thresholds = both(&books, |view| Ok(view.settings()?.unwrap().payout_threshold_atomic));
+    let thresholds = both(&ledger, |view| Ok(view.settings()?.unwrap().payout_threshold_atomic));
     assert_eq!(thresholds, [1_000, 5]);
     for (id, name, symbol, field) in [
         (2, "other", "OTH", "coin"),
@@ -129,44 +132,44 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
         (3, "Other", "OTH", "name"),
     ] {
         let coin = CoinDefinition { id, name: name.into(), symbol: symbol.into(), ..sample_coin() };
-        books.invalid(add_coin(coin, sample_coin_settings()), field);
+        ledger.assert_invalid(add_coin(coin, sample_coin_settings()), field);
     }
-    assert_eq!(books.view().coins().unwrap().len(), 2);
+    assert_eq!(ledger.view().coins().unwrap().len(), 2);
 }
 
 #[test]
 fn amounts_are_limited_by_their_own_coin_and_shown_in_its_currency() {
     const REWARD: u64 = 35_000_000_000_000;
     let settings = Settings { pps_offered: true, ..sample_coin_settings() };
-    let mut books = with_second(Books::new(), settings);
+    let mut ledger = with_second(TestLedger::new(), settings);
     let share = |miner| Share {
         scheme: Scheme::Pps.into(),
         expected_reward_atomic: REWARD,
         ..sample_share(miner, 1, 1)
     };
     for number in 1..=100 {
-        solo_block(&mut books, number, share("x"), REWARD);
+        solo_block(&mut ledger, number, share("x"), REWARD);
     }
     let room_atomic = (1 << 63) - 1 - 100 * REWARD;
-    books.done(move_funds(Account::Deposits, Account::Reserve, room_atomic));
+    ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, room_atomic));
     let beyond = move_funds(Account::Deposits, Account::Reserve, 1);
-    let Outcome::Rejected(full) = books.run(beyond) else {
+    let Outcome::Rejected(full) = ledger.run(beyond) else {
         panic!("the supply was exceeded");
     };
     assert!(full.to_string().ends_with("only 0 XMR"), "{full}");
-    books.run(credit_shares(1_000, vec![share("y")]));
-    let [none, paid] = both(&books, |view| view.miner("y"));
+    ledger.run(credit_shares(1_000, vec![share("y")]));
+    let [none, paid] = both(&ledger, |view| view.miner("y"));
     assert_eq!(none, None);
     assert_eq!(paid.unwrap().balance_atomic, REWARD / 100 * 98);
 
-    books.coin = FIRST;
+    ledger.coin = FIRST;
     let found = record_block([1; 32], 1, share("a"));
-    books.invalid(found, "expected_reward_atomic");
+    ledger.assert_invalid(found, "expected_reward_atomic");
 }
 
 #[test]
 fn network_samples_cover_the_blocks_of_their_own_coin() {
-    let mut books = two_coins();
+    let mut ledger = two_coins();
     let sample = |first_topoheight, blocks: u64| {
         Body::PublishNetworkSample(PublishNetworkSample {
             first_topoheight,
@@ -175,31 +178,31 @@ fn network_samples_cover_the_blocks_of_their_own_coin() {
             ..PublishNetworkSample::default()
         })
     };
-    books.invalid(sample(0, 721), "blocks");
+    ledger.assert_invalid(sample(0, 721), "blocks");
     for coin in [FIRST, SECOND] {
-        books.coin = coin;
-        books.done(sample(0, 700));
-        books.done(sample(700, 30));
+        ledger.coin = coin;
+        ledger.apply_ok(sample(0, 700));
+        ledger.apply_ok(sample(700, 30));
     }
-    let kept = both(&books, |view| Ok(view.network_fees()?.unwrap().blocks));
+    let kept = both(&ledger, |view| Ok(view.network_fees()?.unwrap().blocks));
     assert_eq!(kept, [730, 30]);
 }
 
 #[test]
-fn a_rewind_under_one_coin_sets_back_every_coin() {
-    let mut books = two_coins();
-    let time_ms = books.now_ms;
-    books.now_ms += 100 * DAY_MS;
+fn rewind_applies_to_every_coin() {
+    let mut ledger = two_coins();
+    let time_ms = ledger.now_ms;
+    ledger.now_ms += 100 * DAY_MS;
     for (coin, miner) in [(FIRST, "a"), (SECOND, "x")] {
-        books.coin = coin;
-        books.work(miner, &["w"]);
-        books.done(silent("w"));
+        ledger.coin = coin;
+        ledger.work(miner, &["w"]);
+        ledger.apply_ok(worker_offline("w"));
     }
-    books.now_ms = time_ms;
+    ledger.now_ms = time_ms;
     let reason = "test".into();
-    books.done(Body::RewindTime(RewindTime { time_ms, reason }));
-    assert_eq!(books.view().time_ms().unwrap(), time_ms);
-    let times = both(&books, |view| {
+    ledger.apply_ok(Body::RewindTime(RewindTime { time_ms, reason }));
+    assert_eq!(ledger.view().time_ms().unwrap(), time_ms);
+    let times = both(&ledger, |view| {
         let last_share_ms = view.miners(None, 1)?[0].last_share_ms;
         Ok([last_share_ms, view.reports(1)?[0].raised_at_ms])
     });
@@ -208,17 +211,17 @@ fn a_rewind_under_one_coin_sets_back_every_coin() {
 
 /// Promise P3.
 #[test]
-fn a_restore_ends_the_sessions_of_an_added_coin_and_pauses_it_until_it_is_reconciled() {
-    let mut books = two_coins();
-    books.sign("x");
-    books.coin = FIRST;
-    books.done(begin_anew());
-    assert_eq!(both(&books, |it| Ok(it.beginning()?.is_some())), [true; 2]);
-    let [_, sessions] = both(&books, |view| view.open_owner_sessions("x", books.now_ms));
+fn restore_ends_sessions_and_pauses_payouts_of_added_coin() {
+    let mut ledger = two_coins();
+    ledger.sign("x");
+    ledger.coin = FIRST;
+    ledger.apply_ok(begin_anew());
+    assert_eq!(both(&ledger, |it| Ok(it.last_restore()?.is_some())), [true; 2]);
+    let [_, sessions] = both(&ledger, |view| view.open_owner_sessions("x", ledger.now_ms));
     assert!(sessions.is_empty());
-    books.coin = SECOND;
+    ledger.coin = SECOND;
     let resume = Body::PausePayouts(PausePayouts::default());
-    books.refused(resume, Rejection::PayoutsNotReconciled);
+    ledger.assert_rejected(resume, Rejection::PayoutsNotReconciled);
 }
 
 #[test]

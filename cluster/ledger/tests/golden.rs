@@ -15,7 +15,7 @@ mod pool_fees;
 mod price;
 mod refunds;
 mod sales;
-mod story;
+mod scenario;
 mod users;
 mod wallet_history;
 mod wallet_move;
@@ -36,7 +36,7 @@ use raftpool_ledger::{
     version_needed,
 };
 
-use story::story;
+use scenario::scenario;
 
 const ARCHIVE_KINDS: std::ops::RangeInclusive<u8> = 0x90..=0x9f;
 
@@ -75,10 +75,10 @@ fn replay(log: &[Command]) -> (MemoryState, Vec<String>) {
 }
 
 #[test]
-fn a_recorded_log_gives_the_recorded_state_for_ever() {
+fn golden_log_reproduces_golden_state() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::create_dir_all(path("")).unwrap();
-        let commands = story().into_iter().zip(1_u64..);
+        let commands = scenario().into_iter().zip(1_u64..);
         let (mut day, mut was_step) = (0, false);
         let lines = commands.map(|(body, position)| {
             // Four days pass before each daily run, because the first Monday is day 4.
@@ -103,16 +103,16 @@ fn a_recorded_log_gives_the_recorded_state_for_ever() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(path("state.txt"), &text).unwrap();
     }
-    let wanted = std::fs::read_to_string(path("state.txt")).unwrap();
-    for (line, (now, then)) in text.lines().zip(wanted.lines()).enumerate() {
-        assert_eq!(now, then, "line {} of state.txt", line + 1);
+    let expected = std::fs::read_to_string(path("state.txt")).unwrap();
+    for (line, (actual, recorded_line)) in text.lines().zip(expected.lines()).enumerate() {
+        assert_eq!(actual, recorded_line, "line {} of state.txt", line + 1);
     }
-    assert_eq!(text.lines().count(), wanted.lines().count());
+    assert_eq!(text.lines().count(), expected.lines().count());
 }
 
 /// Logs written by released versions must keep their meaning.
 #[test]
-fn the_logs_of_earlier_releases_give_the_state_that_they_gave() {
+fn logs_of_earlier_releases_reproduce_their_state() {
     check_recording("version-2");
     check_recording("version-3");
 }
@@ -129,14 +129,14 @@ fn check_recording(directory: &str) {
     for (key, value) in state.pairs() {
         writeln!(text, "{} {}", hex(key), hex(value)).unwrap();
     }
-    let wanted = std::fs::read_to_string(path(directory).join("state.txt")).unwrap();
-    assert!(text == wanted, "the books of {directory} differ");
+    let expected = std::fs::read_to_string(path(directory).join("state.txt")).unwrap();
+    assert!(text == expected, "the books of {directory} differ");
 }
 
 /// The digest is hard-coded, so regenerating the files cannot hide that user support changed the
 /// effect of other commands.
 #[test]
-fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
+fn digest_without_users_matches_earlier_version() {
     let (state, _) = replay(&recorded()[..61]);
     assert_eq!(
         hex(&LedgerView::new(&state).digest().unwrap()),
@@ -146,7 +146,7 @@ fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
 
 /// The same check for incentives, while they are disabled.
 #[test]
-fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
+fn digest_without_incentives_matches_earlier_version() {
     let (state, _) = replay(&recorded()[..88]);
     assert_eq!(
         hex(&LedgerView::new(&state).digest().unwrap()),
@@ -156,36 +156,36 @@ fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
 
 /// The recorded log matches the current scenario and omits no kind of command or record.
 #[test]
-fn the_recorded_log_has_every_kind_of_command_and_record() {
+fn golden_log_covers_every_command_and_record_kind() {
     let commands = recorded();
     let bodies: Vec<Body> = commands.iter().filter_map(|each| each.body.clone()).collect();
-    assert_eq!(bodies, story(), "record the log anew");
-    let carried = bodies.iter().filter_map(|body| match body {
+    assert_eq!(bodies, scenario(), "record the log anew");
+    let nested = bodies.iter().filter_map(|body| match body {
         Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
         _ => None,
     });
-    let kinds: BTreeSet<&str> = bodies.iter().chain(carried).map(command_name).collect();
+    let kinds: BTreeSet<&str> = bodies.iter().chain(nested).map(command_name).collect();
     // The archive needs months of work, so it has a separate recording.
-    let of_archive = ["seal_segment", "store_segment", "prune_segment", "discard_segment"];
+    let archive_commands = ["seal_segment", "store_segment", "prune_segment", "discard_segment"];
     let names = COMMAND_NAMES.iter().copied();
-    assert_eq!(kinds, names.filter(|name| !of_archive.contains(name)).collect());
+    assert_eq!(kinds, names.filter(|name| !archive_commands.contains(name)).collect());
     let (state, outcomes) = replay(&commands);
-    let refused: Vec<_> = outcomes.iter().filter(|each| each.contains("Rejected(")).collect();
-    assert!(refused.is_empty(), "{refused:?}");
+    let rejected: Vec<_> = outcomes.iter().filter(|each| each.contains("Rejected(")).collect();
+    assert!(rejected.is_empty(), "{rejected:?}");
     // A record's kind is the fifth byte of its key.
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
     // Paused payouts, maturing blocks, blocks being distributed and due commissions no longer exist
     // at the end of the log. Only a pool that was created with version 6 has 0x0e. The destination
     // review (0x58) finishes in the command that starts it.
-    let over = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
+    let transient = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
-    let kinds = kinds.filter(|kind| !over.contains(kind) && !ARCHIVE_KINDS.contains(kind));
+    let kinds = kinds.filter(|kind| !transient.contains(kind) && !ARCHIVE_KINDS.contains(kind));
     assert_eq!(found, kinds.collect());
 }
 
 /// The digest covers the hashes of all archived rows, so it also pins the tables.
 #[test]
-fn archiving_gives_the_recorded_digest_for_ever() {
+fn archiving_reproduces_golden_digest() {
     let (found, digest) = crate::archive::recorded();
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| kind);
     assert!(kinds.filter(|kind| ARCHIVE_KINDS.contains(*kind)).all(|kind| found.contains(kind)));
@@ -197,17 +197,17 @@ fn archiving_gives_the_recorded_digest_for_ever() {
 
 /// The versions in the command table span exactly the range that the binary declares.
 #[test]
-fn the_newest_version_of_the_commands_is_that_of_the_newest_command() {
-    let needed = story().iter().map(version_needed).max();
+fn command_version_matches_newest_command() {
+    let needed = scenario().iter().map(version_needed).max();
     assert_eq!(needed, Some(COMMAND_VERSION));
-    let first = story().iter().map(version_needed).min();
+    let first = scenario().iter().map(version_needed).min();
     assert_eq!(first, Some(FIRST_COMMAND_VERSION));
 }
 
 /// A full scan detects corruption of funds or work data, both missing records and index keys
 /// without a record.
 #[test]
-fn a_full_scan_finds_every_missing_record_and_every_false_key() {
+fn full_scan_detects_missing_records_and_spurious_keys() {
     // Spans from before a rewind cannot be checked against each other.
     let mut commands = recorded();
     commands.retain(|command| !matches!(command.body, Some(Body::RewindTime(_))));

@@ -4,6 +4,6 @@ mod corrections;
 mod days;
 mod logins;
 pub mod pool;
-mod refusals;
+mod rejections;
 mod simulated;
 mod steps;

@@ -5,11 +5,11 @@
 
 mod access;
 mod archive;
-mod books;
 mod chain;
 mod coins;
 mod golden;
 mod incentives;
+mod integrity;
 mod memory_cluster;
 mod properties;
 mod script;

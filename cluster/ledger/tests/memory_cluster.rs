@@ -12,9 +12,9 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, compose};
 
-struct Count(AtomicUsize);
+struct WakeCounter(AtomicUsize);
 
-impl Wake for Count {
+impl Wake for WakeCounter {
     fn wake(self: Arc<Self>) {
         self.0.fetch_add(1, Ordering::Relaxed);
     }
@@ -33,11 +33,11 @@ fn credited(cluster: &MemoryCluster) -> u64 {
 }
 
 #[test]
-fn proposal_is_applied_before_it_is_answered() {
+fn proposal_is_applied_before_it_resolves() {
     let cluster = MemoryCluster::new();
     let mut future = pin!(cluster.propose(settings()));
-    let answer = future.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-    match answer {
+    let response = future.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+    match response {
         Poll::Ready(Ok(committed)) => {
             assert_eq!((committed.index, committed.term), (1, 1));
             assert_eq!(committed.outcome, Outcome::Done);
@@ -50,7 +50,7 @@ fn proposal_is_applied_before_it_is_answered() {
 }
 
 #[test]
-fn faults_happen_as_often_as_told() {
+fn injected_faults_fire_the_requested_number_of_times() {
     let cluster = MemoryCluster::new();
     cluster.propose_now(settings()).unwrap();
     cluster.fail_next(1, Fault::NotAccepted);
@@ -63,7 +63,7 @@ fn faults_happen_as_often_as_told() {
     assert!(matches!(cluster.propose_now(shares(1)), Err(ProposeError::Unknown(_))));
     assert_eq!(credited(&cluster), 1);
     let again = cluster.propose_now(shares(1)).unwrap();
-    let first = Outcome::SharesCredited { credited: 1, refused: Vec::new() };
+    let first = Outcome::SharesCredited { credited: 1, rejected: Vec::new() };
     assert_eq!(again.outcome, first);
     assert_eq!(credited(&cluster), 1);
     cluster.fail_next(1, Fault::UnknownForgotten);
@@ -75,7 +75,7 @@ fn faults_happen_as_often_as_told() {
 }
 
 #[test]
-fn command_it_cannot_apply_stops_it_for_good() {
+fn unsupported_command_stops_the_cluster_permanently() {
     let cluster = MemoryCluster::new();
     let newer = raftpool_ledger::command::Command { format: 9, ..settings() };
     assert!(matches!(cluster.propose_now(newer), Err(ProposeError::Stopped(_))));
@@ -83,7 +83,7 @@ fn command_it_cannot_apply_stops_it_for_good() {
 }
 
 #[test]
-fn restart_goes_on_with_the_state() {
+fn restart_resumes_from_the_saved_state() {
     let cluster = MemoryCluster::new();
     cluster.propose_now(settings()).unwrap();
     let again = MemoryCluster::with_state(cluster.state());
@@ -91,9 +91,9 @@ fn restart_goes_on_with_the_state() {
 }
 
 #[test]
-fn watcher_is_told_the_present_then_the_newest() {
+fn watcher_receives_current_state_then_latest_changes() {
     let cluster = MemoryCluster::new();
-    let count = Arc::new(Count(AtomicUsize::new(0)));
+    let count = Arc::new(WakeCounter(AtomicUsize::new(0)));
     let waker = Waker::from(Arc::clone(&count));
     let mut context = Context::from_waker(&waker);
     let mut events = cluster.watch();

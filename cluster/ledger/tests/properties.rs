@@ -4,13 +4,13 @@
 //! A failing case is printed, and its seed is written to `properties/regressions.txt`.
 
 mod incentives;
+mod long_running;
 mod model;
 mod owners;
-mod people;
 mod rules;
 mod sales;
-mod seasons;
 mod steps;
+mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,7 +86,7 @@ impl Log {
 }
 
 /// Commands that the random scenarios rarely or never reach. They have their own tests.
-const RARE: &[&str] = &[
+const RARE_COMMANDS: &[&str] = &[
     "report_block",
     "acknowledge_block",
     "close_owner_session",
@@ -127,7 +127,7 @@ const RARE: &[&str] = &[
 ];
 
 /// User commands move no funds and have their own random scenarios in `users/random.rs`.
-const OF_USERS: &[&str] = &[
+const USER_COMMANDS: &[&str] = &[
     "register_user",
     "log_in",
     "note_failed_log_in",
@@ -151,12 +151,12 @@ const OF_USERS: &[&str] = &[
 
 /// The properties below are only meaningful if the scenarios cover every command and outcome.
 #[test]
-fn random_stories_reach_every_outcome() {
+fn random_scenarios_cover_every_outcome() {
     let mut runner = TestRunner::deterministic();
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for _ in 0..3_000 {
-        let story = steps(90).new_tree(&mut runner).unwrap().current();
-        let log = Log::new(&story);
+        let scenario = steps(90).new_tree(&mut runner).unwrap().current();
+        let log = Log::new(&scenario);
         let (_, outcomes) = log.replay(1);
         let mut recorded = BTreeSet::new();
         for ((_, command), outcome) in log.entries.iter().zip(outcomes) {
@@ -172,8 +172,9 @@ fn random_stories_reach_every_outcome() {
             *counts.entry(kind).or_default() += 1;
         }
     }
-    let commands =
-        COMMAND_NAMES.iter().filter(|name| !RARE.contains(name) && !OF_USERS.contains(name));
+    let commands = COMMAND_NAMES
+        .iter()
+        .filter(|name| !RARE_COMMANDS.contains(name) && !USER_COMMANDS.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
         assert!(counts.get(kind).is_some_and(|count| *count >= 20), "{kind}: {counts:?}");
     }
@@ -221,7 +222,7 @@ proptest! {
     }
 
     #[test]
-    fn repeating_a_whole_log_of_shares_and_blocks_changes_nothing(steps in steps(40)) {
+    fn replaying_shares_and_blocks_changes_nothing(steps in steps(40)) {
         let mut log = Log::new(&steps);
         log.entries.retain(|(_, command)| steps::is_idempotent(command));
         let (before, _) = log.replay(1);

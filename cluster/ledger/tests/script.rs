@@ -32,7 +32,7 @@ use raftpool_ledger::{EntryContext, Outcome, apply, compose, verify};
 type Result<T> = std::result::Result<T, String>;
 
 /// A ledger, with the script's current log position and time.
-pub struct World {
+pub struct Interpreter {
     state: MemoryState,
     entry: EntryContext,
     now_ms: u64,
@@ -40,7 +40,7 @@ pub struct World {
     output: String,
 }
 
-impl Default for World {
+impl Default for Interpreter {
     fn default() -> Self {
         Self {
             state: MemoryState::default(),
@@ -53,21 +53,21 @@ impl Default for World {
 }
 
 /// The arguments of a script line.
-struct Words<'a> {
+struct ScriptArgs<'a> {
     names: Vec<&'a str>,
     fields: BTreeMap<&'a str, &'a str>,
 }
 
-impl<'a> Words<'a> {
-    fn new(words: impl Iterator<Item = &'a str>) -> Self {
+impl<'a> ScriptArgs<'a> {
+    fn new(args: impl Iterator<Item = &'a str>) -> Self {
         let mut names = Vec::new();
         let mut fields = BTreeMap::new();
-        for word in words {
-            match word.split_once('=') {
+        for token in args {
+            match token.split_once('=') {
                 Some((key, value)) => {
                     fields.insert(key, value);
                 }
-                None => names.push(word),
+                None => names.push(token),
             }
         }
         Self { names, fields }
@@ -118,19 +118,19 @@ fn hash(name: &str) -> Vec<u8> {
     hash.to_vec()
 }
 
-impl World {
+impl Interpreter {
     /// Runs one script line.
     pub fn run(&mut self, line: &str) -> Result<()> {
-        let mut words = line.split_whitespace();
-        let verb = words.next().ok_or("an empty line")?;
-        let words = Words::new(words);
+        let mut args = line.split_whitespace();
+        let verb = args.next().ok_or("an empty line")?;
+        let args = ScriptArgs::new(args);
         match verb {
-            "time" => self.now_ms += number(words.name(0)?.trim_start_matches('+'))?,
-            "day" => self.now_ms = start_ms(number(words.name(0)?)?),
-            "term" => self.entry.term = number(words.name(0)?)?,
-            "show" => self.show(&words)?,
+            "time" => self.now_ms += number(args.name(0)?.trim_start_matches('+'))?,
+            "day" => self.now_ms = start_ms(number(args.name(0)?)?),
+            "term" => self.entry.term = number(args.name(0)?)?,
+            "show" => self.show(&args)?,
             _ => {
-                let body = self.command(verb, &words)?;
+                let body = self.command(verb, &args)?;
                 self.apply(verb, body);
             }
         }
@@ -169,141 +169,141 @@ impl World {
         assert!(violations.is_empty(), "{violations:?}");
     }
 
-    fn command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
+    fn command(&mut self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
         Ok(match verb {
-            "settings" => settings(words)?,
+            "settings" => settings(args)?,
             "share" => {
-                let share = share(words.name(0)?, words.name(1)?, words)?;
-                self.batch(words, vec![share], Vec::new())?
+                let share = share(args.name(0)?, args.name(1)?, args)?;
+                self.batch(args, vec![share], Vec::new())?
             }
             "batch" => {
                 let mut shares = Vec::new();
-                for pair in &words.names {
+                for pair in &args.names {
                     let (miner, difficulty) =
                         pair.split_once(':').ok_or("want miner:difficulty")?;
-                    shares.push(share(miner, difficulty, words)?);
+                    shares.push(share(miner, difficulty, args)?);
                 }
-                self.batch(words, shares, Vec::new())?
+                self.batch(args, shares, Vec::new())?
             }
-            "report" => self.batch(words, Vec::new(), vec![report(words)?])?,
+            "report" => self.batch(args, Vec::new(), vec![report(args)?])?,
             "block" => Body::RecordBlock(RecordBlock {
-                hash: hash(words.name(0)?),
-                height: words.number("height", 1)?,
-                share: Some(share(words.text("finder", "a"), words.text("diff", "1"), words)?),
-                heights_late: words.number("late", 0)? as u32,
+                hash: hash(args.name(0)?),
+                height: args.number("height", 1)?,
+                share: Some(share(args.text("finder", "a"), args.text("diff", "1"), args)?),
+                heights_late: args.number("late", 0)? as u32,
                 node_id: 1,
             }),
             "settle" => Body::SettleBlock(SettleBlock {
-                hash: hash(words.name(0)?),
-                amount_atomic: words.number("amount", 0)?,
-                topoheight: words.number("topoheight", 1)?,
-                reason: words.text("reason", "").into(),
+                hash: hash(args.name(0)?),
+                amount_atomic: args.number("amount", 0)?,
+                topoheight: args.number("topoheight", 1)?,
+                reason: args.text("reason", "").into(),
             }),
             "move" => Body::MoveFunds(MoveFunds {
-                from: account(words.name(0)?)?,
-                to: account(words.name(1)?)?,
-                miner: words.text("miner", "").into(),
-                amount_atomic: words.number("amount", 0)?,
-                reason: words.text("reason", "test").into(),
-                allows_debt: words.number("debt", 0)? > 0,
+                from: account(args.name(0)?)?,
+                to: account(args.name(1)?)?,
+                miner: args.text("miner", "").into(),
+                amount_atomic: args.number("amount", 0)?,
+                reason: args.text("reason", "test").into(),
+                allows_debt: args.number("debt", 0)? > 0,
             }),
             "orphan" => Body::OrphanBlock(OrphanBlock {
-                hash: hash(words.name(0)?),
-                reason: words.text("reason", "side-branch").into(),
-                keeps_weights: words.number("kept", 0)? > 0,
-                is_manual: words.number("manual", 0)? > 0,
+                hash: hash(args.name(0)?),
+                reason: args.text("reason", "side-branch").into(),
+                keeps_weights: args.number("kept", 0)? > 0,
+                is_manual: args.number("manual", 0)? > 0,
             }),
             "ban" => Body::BanWorker(BanWorker {
-                miner: words.name(0)?.into(),
-                worker: words.text("worker", "w").into(),
-                reason: words.text("reason", "bad-shares").into(),
-                until_ms: self.now_ms + words.number("for", 60_000)?,
+                miner: args.name(0)?.into(),
+                worker: args.text("worker", "w").into(),
+                reason: args.text("reason", "bad-shares").into(),
+                until_ms: self.now_ms + args.number("for", 60_000)?,
             }),
             "lift" => Body::LiftBan(LiftBan {
-                miner: words.name(0)?.into(),
-                worker: words.text("worker", "w").into(),
-                reason: words.text("reason", "mended").into(),
+                miner: args.name(0)?.into(),
+                worker: args.text("worker", "w").into(),
+                reason: args.text("reason", "mended").into(),
             }),
-            "import" => import::command(words)?,
-            "history" => wallet_history::command(words)?,
-            "wallet" => wallet_move::command(words)?,
-            "pay-fees" | "withdraw" => pool_fees::command(verb, words)?,
-            "reverse" | "adopt" | "reopen" => correction(verb, words)?,
-            "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, words)?,
+            "import" => import::command(args)?,
+            "history" => wallet_history::command(args)?,
+            "wallet" => wallet_move::command(args)?,
+            "pay-fees" | "withdraw" => pool_fees::command(verb, args)?,
+            "reverse" | "adopt" | "reopen" => correction(verb, args)?,
+            "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, args)?,
             "gateway" | "price" | "destination" | "sell" | "attempt" | "note" | "resolve" => {
-                self.sale_command(verb, words)?
+                self.sale_command(verb, args)?
             }
-            "consent" | "settle-refund" => self.sale_command(verb, words)?,
-            _ => self.payout_command(verb, words)?,
+            "consent" | "settle-refund" => self.sale_command(verb, args)?,
+            _ => self.payout_command(verb, args)?,
         })
     }
 
-    fn payout_command(&self, verb: &str, words: &Words<'_>) -> Result<Body> {
-        let payout_id = words.number("id", 1)?;
-        let term = words.number("term", self.entry.term)?;
+    fn payout_command(&self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+        let payout_id = args.number("id", 1)?;
+        let term = args.number("term", self.entry.term)?;
         Ok(match verb {
             "reserve" => Body::ReservePayout(ReservePayout {
                 payout_id,
-                nonce: words.number("nonce", 0)?,
-                payees: words.names.iter().map(|name| payee(name)).collect::<Result<_>>()?,
+                nonce: args.number("nonce", 0)?,
+                payees: args.names.iter().map(|name| payee(name)).collect::<Result<_>>()?,
                 term,
-                pool_fee_budget_atomic: words.number("budget", 0)?,
+                pool_fee_budget_atomic: args.number("budget", 0)?,
                 ..ReservePayout::default()
             }),
             "sign" => Body::SignPayout(SignPayout {
                 payout_id,
-                tx_hash: hash(words.name(0)?),
-                tx: words.text("bytes", words.name(0)?).into(),
-                fee_atomic: words.number("fee", 0)?,
+                tx_hash: hash(args.name(0)?),
+                tx: args.text("bytes", args.name(0)?).into(),
+                fee_atomic: args.number("fee", 0)?,
                 reference_topoheight: 1,
                 term,
                 coin_data: Vec::new(),
             }),
             "confirm" => Body::ConfirmPayout(ConfirmPayout {
                 payout_id,
-                tx_hash: hash(words.name(0)?),
+                tx_hash: hash(args.name(0)?),
                 block_hash: hash("executor"),
-                topoheight: words.number("topoheight", 1)?,
+                topoheight: args.number("topoheight", 1)?,
             }),
             "release" => Body::ReleasePayout(ReleasePayout {
                 is_manual: false,
                 payout_id,
-                reason: words.text("reason", "cannot-be-built").into(),
+                reason: args.text("reason", "cannot-be-built").into(),
                 term,
             }),
             "pause" => Body::PausePayouts(PausePayouts {
                 paused: true,
-                reason: words.name(0)?.into(),
-                executed_tx_hash: match words.text("executed", "") {
+                reason: args.name(0)?.into(),
+                executed_tx_hash: match args.text("executed", "") {
                     "" => Vec::new(),
                     name => hash(name),
                 },
-                unexplained_nonce: words.number("unexplained", 0)?,
-                until_reconciled: words.number("until-reconciled", 0)? > 0,
+                unexplained_nonce: args.number("unexplained", 0)?,
+                until_reconciled: args.number("until-reconciled", 0)? > 0,
             }),
             "resume" => Body::PausePayouts(PausePayouts {
                 paused: false,
-                reason: words.name(0)?.into(),
+                reason: args.name(0)?.into(),
                 ..PausePayouts::default()
             }),
-            _ => return rules::command(verb, words).unwrap_or_else(|| token_command(verb, words)),
+            _ => return rules::command(verb, args).unwrap_or_else(|| token_command(verb, args)),
         })
     }
 
     /// Builds a batch from node 1 with the next sequence number, unless the line overrides them.
     fn batch(
         &mut self,
-        words: &Words<'_>,
+        args: &ScriptArgs<'_>,
         shares: Vec<Share>,
         workers: Vec<WorkerReport>,
     ) -> Result<Body> {
-        if !words.fields.contains_key("seq") {
+        if !args.fields.contains_key("seq") {
             self.sequence += 1;
         }
         let batch = BatchId {
-            node_id: words.number("node", 1)?,
-            epoch: words.number("epoch", 1)?,
-            sequence: words.number("seq", self.sequence)?,
+            node_id: args.number("node", 1)?,
+            epoch: args.number("epoch", 1)?,
+            sequence: args.number("seq", self.sequence)?,
         };
         Ok(Body::CreditShares(CreditShares { batch: Some(batch), shares, workers }))
     }
@@ -311,20 +311,20 @@ impl World {
 
 /// Parses `reopen HASH`, `reverse INDEX` and `adopt HASH`. For `adopt`, `weights=` is a block
 /// number.
-fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
-    let reason = words.text("reason", "mistake").into();
+fn correction(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let reason = args.text("reason", "mistake").into();
     Ok(match verb {
         "reopen" => Body::ReopenBlock(ReopenBlock {
-            hash: hash(words.name(0)?),
-            reason: words.text("reason", "ordered-after-all").into(),
+            hash: hash(args.name(0)?),
+            reason: args.text("reason", "ordered-after-all").into(),
         }),
-        "reverse" => Body::ReverseMove(ReverseMove { index: number(words.name(0)?)?, reason }),
+        "reverse" => Body::ReverseMove(ReverseMove { index: number(args.name(0)?)?, reason }),
         _ => Body::AdoptBlock(AdoptBlock {
-            hash: hash(words.name(0)?),
-            scheme: scheme(words.text("scheme", "pplns"))?,
-            weights_block_number: words.number("weights", 0)?,
-            miner: words.text("miner", "").into(),
-            mined_at_ms: words.number("mined", 1)?,
+            hash: hash(args.name(0)?),
+            scheme: scheme(args.text("scheme", "pplns"))?,
+            weights_block_number: args.number("weights", 0)?,
+            miner: args.text("miner", "").into(),
+            mined_at_ms: args.number("mined", 1)?,
             network_difficulty: vec![100],
             reason,
         }),
@@ -332,87 +332,86 @@ fn correction(verb: &str, words: &Words<'_>) -> Result<Body> {
 }
 
 /// Parses token commands. A token's name serves as its hash, and the first eight bytes as its ID.
-fn token_command(verb: &str, words: &Words<'_>) -> Result<Body> {
-    let miner = words.text("miner", "a").into();
-    let reason = words.text("reason", "none").into();
+fn token_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let miner = args.text("miner", "a").into();
+    let reason = args.text("reason", "none").into();
     Ok(match verb {
         "token" => Body::MakeToken(MakeToken {
             miner,
-            token_hash: hash(words.name(0)?),
-            ending: words.text("ending", "wxyz").into(),
-            label: words.text("label", "").into(),
-            worker: words.text("worker", "").into(),
-            expires_at_ms: words.number("expires", 0)?,
+            token_hash: hash(args.name(0)?),
+            ending: args.text("ending", "wxyz").into(),
+            label: args.text("label", "").into(),
+            worker: args.text("worker", "").into(),
+            expires_at_ms: args.number("expires", 0)?,
             reason,
         }),
         "revoke" => Body::RevokeToken(RevokeToken {
             miner,
-            token_id: hash(words.name(0)?)[..words.number("bytes", 8)? as usize].to_vec(),
+            token_id: hash(args.name(0)?)[..args.number("bytes", 8)? as usize].to_vec(),
             reason,
         }),
         "require" => {
-            Body::RequireToken(RequireToken { miner, is_required: words.name(0)? == "yes", reason })
+            Body::RequireToken(RequireToken { miner, is_required: args.name(0)? == "yes", reason })
         }
-        _ => return chain_command(verb, words),
+        _ => return chain_command(verb, args),
     })
 }
 
 /// Parses commands for network samples, stray blocks and version finalization.
-fn chain_command(verb: &str, words: &Words<'_>) -> Result<Body> {
-    let reason = words.text("reason", "").into();
+fn chain_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let reason = args.text("reason", "").into();
     Ok(match verb {
         "sample" => {
-            let (first, blocks) = (words.number("first", 0)?, words.number("blocks", 120)?);
-            let fees_atomic = words.number("fees", 0)?;
+            let (first, blocks) = (args.number("first", 0)?, args.number("blocks", 120)?);
+            let fees_atomic = args.number("fees", 0)?;
             Body::PublishNetworkSample(PublishNetworkSample {
                 first_topoheight: first,
-                last_topoheight: words
-                    .number("last", first.wrapping_add(blocks).wrapping_sub(1))?,
+                last_topoheight: args.number("last", first.wrapping_add(blocks).wrapping_sub(1))?,
                 blocks,
                 fees_atomic,
-                rewards_atomic: words.number("rewards", 1_000)?,
-                fees_max_atomic: words.number("max", fees_atomic)?,
-                unreadable_blocks: words.number("unreadable", 0)?,
+                rewards_atomic: args.number("rewards", 1_000)?,
+                fees_max_atomic: args.number("max", fees_atomic)?,
+                unreadable_blocks: args.number("unreadable", 0)?,
             })
         }
         "stray" => Body::ReportBlock(ReportBlock {
-            hash: hash(words.name(0)?),
-            height: words.number("height", 1)?,
-            topoheight: words.number("topoheight", 1)?,
-            amount_atomic: words.number("amount", 500)?,
+            hash: hash(args.name(0)?),
+            height: args.number("height", 1)?,
+            topoheight: args.number("topoheight", 1)?,
+            amount_atomic: args.number("amount", 500)?,
         }),
         "acknowledge" => {
-            Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash(words.name(0)?), reason })
+            Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash(args.name(0)?), reason })
         }
         "finalize" => Body::FinalizeVersion(FinalizeVersion {
-            version: words.name(0)?.parse().map_err(|_| "want a version")?,
-            reason: words.text("reason", "all-upgraded").into(),
-            term: words.number("term", 1)?,
+            version: args.name(0)?.parse().map_err(|_| "want a version")?,
+            reason: args.text("reason", "all-upgraded").into(),
+            term: args.number("term", 1)?,
         }),
-        _ => return owner_command(verb, words),
+        _ => return owner_command(verb, args),
     })
 }
 
 /// Parses owner session commands, and `begin`, which ends all sessions.
-fn owner_command(verb: &str, words: &Words<'_>) -> Result<Body> {
-    let miner = words.text("miner", "a").into();
+fn owner_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let miner = args.text("miner", "a").into();
     Ok(match verb {
         "begin" => Body::BeginAnew(BeginAnew {
-            version: words.name(0)?.parse().map_err(|_| "want a version")?,
-            reason: words.text("reason", "restored").into(),
+            version: args.name(0)?.parse().map_err(|_| "want a version")?,
+            reason: args.text("reason", "restored").into(),
         }),
         "session" => Body::OpenOwnerSession(OpenOwnerSession {
             miner,
-            session_hash: hash(words.name(0)?),
-            challenge: hash(words.text("challenge", words.name(0)?))[..16].to_vec(),
-            expires_at_ms: words.number("expires", 2_000_000)?,
+            session_hash: hash(args.name(0)?),
+            challenge: hash(args.text("challenge", args.name(0)?))[..16].to_vec(),
+            expires_at_ms: args.number("expires", 2_000_000)?,
         }),
         "close" => {
-            Body::CloseOwnerSession(CloseOwnerSession { miner, session_hash: hash(words.name(0)?) })
+            Body::CloseOwnerSession(CloseOwnerSession { miner, session_hash: hash(args.name(0)?) })
         }
         "hide" => Body::ChangeByOwner(ChangeByOwner {
             miner,
-            session_hash: hash(words.name(0)?),
+            session_hash: hash(args.name(0)?),
             is_hidden: Some(true),
             ..ChangeByOwner::default()
         }),
@@ -420,56 +419,56 @@ fn owner_command(verb: &str, words: &Words<'_>) -> Result<Body> {
     })
 }
 
-fn settings(words: &Words<'_>) -> Result<Body> {
+fn settings(args: &ScriptArgs<'_>) -> Result<Body> {
     let mut settings = sample_settings();
-    settings.network = words.text("network", "devnet").into();
-    settings.pool_address = words.text("pool", "pool").into();
-    settings.pplns_fee_bps = words.number("fee", 100)? as u32;
-    settings.solo_fee_bps = words.number("solo_fee", 50)? as u32;
-    settings.pplns_window_milli = words.number("window", 2_000)? as u32;
-    settings.payout_payees_max = words.number("payees", 255)? as u32;
-    settings.payout_threshold_atomic = words.number("threshold", 1_000)?;
-    settings.default_scheme = scheme(words.text("default", "pplns"))?;
-    settings.pplns_offered = words.text("pplns", "yes") == "yes";
-    settings.solo_offered = words.text("solo", "yes") == "yes";
-    settings.pps_offered = words.text("pps", "no") == "yes";
-    settings.fpps_offered = words.text("fpps", "no") == "yes";
-    settings.pps_fee_bps = words.number("pps_fee", 200)? as u32;
-    settings.fpps_fee_bps = words.number("fpps_fee", 300)? as u32;
-    settings.reserve_floor_atomic = words.number("floor", 0)?;
-    settings.donation_bps = words.number("donation", 0)? as u32;
-    settings.incentives = incentives::rules(words)?;
-    settings.fee_recipients_bps = pool_fees::recipients(words)?;
-    rules::set(&mut settings, words)?;
-    let reason = words.text("reason", "").into();
+    settings.network = args.text("network", "devnet").into();
+    settings.pool_address = args.text("pool", "pool").into();
+    settings.pplns_fee_bps = args.number("fee", 100)? as u32;
+    settings.solo_fee_bps = args.number("solo_fee", 50)? as u32;
+    settings.pplns_window_milli = args.number("window", 2_000)? as u32;
+    settings.payout_payees_max = args.number("payees", 255)? as u32;
+    settings.payout_threshold_atomic = args.number("threshold", 1_000)?;
+    settings.default_scheme = scheme(args.text("default", "pplns"))?;
+    settings.pplns_offered = args.text("pplns", "yes") == "yes";
+    settings.solo_offered = args.text("solo", "yes") == "yes";
+    settings.pps_offered = args.text("pps", "no") == "yes";
+    settings.fpps_offered = args.text("fpps", "no") == "yes";
+    settings.pps_fee_bps = args.number("pps_fee", 200)? as u32;
+    settings.fpps_fee_bps = args.number("fpps_fee", 300)? as u32;
+    settings.reserve_floor_atomic = args.number("floor", 0)?;
+    settings.donation_bps = args.number("donation", 0)? as u32;
+    settings.incentives = incentives::rules(args)?;
+    settings.fee_recipients_bps = pool_fees::recipients(args)?;
+    rules::set(&mut settings, args)?;
+    let reason = args.text("reason", "").into();
     Ok(Body::ChangeSettings(ChangeSettings { replaces: None, settings: Some(settings), reason }))
 }
 
-fn share(miner: &str, difficulty: &str, words: &Words<'_>) -> Result<Share> {
+fn share(miner: &str, difficulty: &str, args: &ScriptArgs<'_>) -> Result<Share> {
     let network_difficulty: u128 =
-        words.text("net", "100").parse().map_err(|_| "net is not a number")?;
+        args.text("net", "100").parse().map_err(|_| "net is not a number")?;
     Ok(Share {
         miner: if miner == "-" { String::new() } else { miner.into() },
-        worker: words.text("worker", "w").into(),
-        scheme: words.scheme()?,
+        worker: args.text("worker", "w").into(),
+        scheme: args.scheme()?,
         difficulty: number(difficulty)?,
         network_difficulty: network_difficulty.to_be_bytes().to_vec(),
         height: 1,
         received_at_ms: 0,
-        expected_reward_atomic: words.number("reward", 0)?,
+        expected_reward_atomic: args.number("reward", 0)?,
         listener_scheme: Scheme::Unspecified.into(),
         referral_code: String::new(),
     })
 }
 
-fn report(words: &Words<'_>) -> Result<WorkerReport> {
+fn report(args: &ScriptArgs<'_>) -> Result<WorkerReport> {
     let count = |reason: RejectReason, key| -> Result<RejectCount> {
-        Ok(RejectCount { reason: reason.into(), count: words.number(key, 0)? })
+        Ok(RejectCount { reason: reason.into(), count: args.number(key, 0)? })
     };
     Ok(WorkerReport {
-        miner: words.name(0)?.into(),
-        worker: words.text("worker", "w").into(),
-        difficulty: words.number("difficulty", 0)?,
+        miner: args.name(0)?.into(),
+        worker: args.text("worker", "w").into(),
+        difficulty: args.number("difficulty", 0)?,
         rejects: vec![
             count(RejectReason::Stale, "stale")?,
             count(RejectReason::Duplicate, "duplicate")?,

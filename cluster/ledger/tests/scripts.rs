@@ -7,24 +7,24 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::script::World;
+use crate::script::Interpreter;
 
 #[test]
-fn scripts_show_what_was_recorded() {
+fn script_output_matches_recorded_output() {
     let scripts = scripts();
     assert!(scripts.len() >= 8, "only {} scripts found", scripts.len());
     let is_recording = std::env::var_os("UPDATE_EXPECT").is_some();
     let mut differences = Vec::new();
     for path in scripts {
         let recorded = std::fs::read_to_string(&path).unwrap();
-        let present = replay(&path, &recorded);
-        if recorded == present {
+        let actual = replay(&path, &recorded);
+        if recorded == actual {
             continue;
         }
         if is_recording {
-            std::fs::write(&path, present).unwrap();
+            std::fs::write(&path, actual).unwrap();
         } else {
-            differences.push(difference(&path, &recorded, &present));
+            differences.push(difference(&path, &recorded, &actual));
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
@@ -32,28 +32,28 @@ fn scripts_show_what_was_recorded() {
 
 /// Runs the examples that miners use to check a payment. Each code fence is a separate script.
 #[test]
-fn examples_of_the_documentation_come_out_as_they_say() {
+fn documented_payment_examples_match_the_ledger() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/mining/payment-examples.md");
     let recorded = std::fs::read_to_string(&path).unwrap();
-    let mut present = String::new();
+    let mut actual = String::new();
     let mut examples = 0;
     let mut rest = recorded.as_str();
     while let Some((before, fenced)) = rest.split_once(FENCE) {
         let (example, after) = fenced.split_once("```\n").unwrap();
-        present += before;
-        present += FENCE;
-        present += &replay(&path, example);
-        present += "```\n";
+        actual += before;
+        actual += FENCE;
+        actual += &replay(&path, example);
+        actual += "```\n";
         rest = after;
         examples += 1;
     }
-    present += rest;
+    actual += rest;
     assert!(examples >= 8, "only {examples} examples found");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &present).unwrap();
+        std::fs::write(&path, &actual).unwrap();
     } else {
-        let difference = difference(&path, &recorded, &present);
-        assert!(recorded == present, "{difference}");
+        let difference = difference(&path, &recorded, &actual);
+        assert!(recorded == actual, "{difference}");
     }
 }
 
@@ -73,34 +73,36 @@ fn scripts() -> Vec<PathBuf> {
 
 /// Returns `script` with its recorded output replaced by the current output.
 fn replay(path: &Path, script: &str) -> String {
-    let mut world = World::default();
-    let mut present = String::new();
+    let mut interpreter = Interpreter::default();
+    let mut actual = String::new();
     let mut lines = script.lines();
     while let Some(line) = lines.next() {
-        present.push_str(line);
-        present.push('\n');
+        actual.push_str(line);
+        actual.push('\n');
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
         if line != "----" {
-            world.run(line).unwrap_or_else(|error| panic!("{}: `{line}`: {error}", path.display()));
+            interpreter
+                .run(line)
+                .unwrap_or_else(|error| panic!("{}: `{line}`: {error}", path.display()));
             continue;
         }
         lines.by_ref().find(|line| line.is_empty());
-        present.push_str(&world.take_output());
-        present.push('\n');
+        actual.push_str(&interpreter.take_output());
+        actual.push('\n');
     }
     // The last paragraph has no trailing empty line.
-    if present.ends_with("\n\n") {
-        present.pop();
+    if actual.ends_with("\n\n") {
+        actual.pop();
     }
-    present
+    actual
 }
 
-fn difference(path: &Path, recorded: &str, present: &str) -> String {
+fn difference(path: &Path, recorded: &str, actual: &str) -> String {
     let mut recorded = recorded.lines();
     let mut line = 0;
-    for now in present.lines() {
+    for now in actual.lines() {
         line += 1;
         let then = recorded.next().unwrap_or("(end)");
         if then != now {

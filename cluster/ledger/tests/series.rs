@@ -18,7 +18,7 @@ const WORKERS: [&str; 3] = ["", "w", "x"];
 const DAY_MS: u64 = 86_400_000;
 
 /// The work or rejects that one command recorded for one worker.
-struct Booked {
+struct Recorded {
     time_ms: u64,
     miner: &'static str,
     worker: &'static str,
@@ -29,13 +29,13 @@ struct Pool {
     state: MemoryState,
     index: u64,
     time_ms: u64,
-    booked: Vec<Booked>,
+    recorded: Vec<Recorded>,
 }
 
 impl Pool {
     fn new() -> Self {
-        let (state, booked) = (MemoryState::default(), Vec::new());
-        let mut pool = Self { state, index: 0, time_ms: START_MS, booked };
+        let (state, recorded) = (MemoryState::default(), Vec::new());
+        let mut pool = Self { state, index: 0, time_ms: START_MS, recorded };
         pool.apply(change_settings(sample_settings()));
         for miner in MINERS {
             for worker in WORKERS {
@@ -59,10 +59,10 @@ impl Pool {
         share.worker = worker.into();
         self.apply(credit_shares(self.index, vec![share]));
         let (shares, work) = (1, difficulty.into());
-        self.note(miner, worker, Span { shares, work, ..Span::default() });
+        self.record(miner, worker, Span { shares, work, ..Span::default() });
     }
 
-    fn refuse(&mut self, miner: &'static str, worker: &'static str, reason: i32, count: u64) {
+    fn reject(&mut self, miner: &'static str, worker: &'static str, reason: i32, count: u64) {
         let report = WorkerReport {
             miner: miner.into(),
             worker: worker.into(),
@@ -74,35 +74,35 @@ impl Pool {
         };
         self.apply(Body::CreditShares(CreditShares { workers: vec![report], ..batch }));
         let rejects = [(reason, count)].into();
-        self.note(miner, worker, Span { rejects, ..Span::default() });
+        self.record(miner, worker, Span { rejects, ..Span::default() });
     }
 
-    fn note(&mut self, miner: &'static str, worker: &'static str, span: Span) {
+    fn record(&mut self, miner: &'static str, worker: &'static str, span: Span) {
         let time_ms = self.time_ms;
-        self.booked.push(Booked { time_ms, miner, worker, span });
+        self.recorded.push(Recorded { time_ms, miner, worker, span });
     }
 
     /// Computes the expected spans from the records that match `filter`.
-    fn wanted(&self, query: SeriesQuery, is_of: impl Fn(&Booked) -> bool) -> Vec<Span> {
+    fn expected(&self, query: SeriesQuery, filter: impl Fn(&Recorded) -> bool) -> Vec<Span> {
         let length_ms = query.step.length_ms();
-        let kept_ms = match query.step {
+        let retention_ms = match query.step {
             Step::TenMinutes => DAY_MS,
             Step::Hour => 31 * DAY_MS,
             Step::Day => u64::MAX,
         };
         let now_ms = self.time_ms / length_ms * length_ms;
         let mut spans: BTreeMap<u64, Span> = BTreeMap::new();
-        for booked in self.booked.iter().filter(|booked| is_of(booked)) {
-            let start_ms = booked.time_ms / length_ms * length_ms;
-            let is_wanted = (query.since_ms..query.before_ms).contains(&start_ms);
-            if !is_wanted || now_ms - start_ms > kept_ms {
+        for recorded in self.recorded.iter().filter(|recorded| filter(recorded)) {
+            let start_ms = recorded.time_ms / length_ms * length_ms;
+            let is_in_range = (query.since_ms..query.before_ms).contains(&start_ms);
+            if !is_in_range || now_ms - start_ms > retention_ms {
                 continue;
             }
             let span = spans.entry(start_ms).or_default();
             span.start_ms = start_ms;
-            span.shares += booked.span.shares;
-            span.work += booked.span.work;
-            for (reason, count) in &booked.span.rejects {
+            span.shares += recorded.span.shares;
+            span.work += recorded.span.work;
+            for (reason, count) in &recorded.span.rejects {
                 *span.rejects.entry(*reason).or_default() += count;
             }
         }
@@ -113,15 +113,16 @@ impl Pool {
         let view = LedgerView::new(&self.state);
         for step in Step::ALL {
             let query = SeriesQuery { step, since_ms, before_ms };
-            assert_eq!(view.pool_series(query).unwrap(), self.wanted(query, |_| true));
+            assert_eq!(view.pool_series(query).unwrap(), self.expected(query, |_| true));
             for miner in MINERS {
-                let wanted = self.wanted(query, |booked| booked.miner == miner);
-                assert_eq!(view.miner_series(miner, query).unwrap(), Some(wanted));
+                let expected = self.expected(query, |recorded| recorded.miner == miner);
+                assert_eq!(view.miner_series(miner, query).unwrap(), Some(expected));
                 for worker in WORKERS {
-                    let is_of = |booked: &Booked| booked.miner == miner && booked.worker == worker;
-                    let wanted = self.wanted(query, is_of);
+                    let filter =
+                        |recorded: &Recorded| recorded.miner == miner && recorded.worker == worker;
+                    let expected = self.expected(query, filter);
                     let found = view.worker_series(miner, worker, query).unwrap();
-                    assert_eq!(found, Some(wanted), "{miner}.{worker} {step:?}");
+                    assert_eq!(found, Some(expected), "{miner}.{worker} {step:?}");
                 }
             }
         }
@@ -141,7 +142,7 @@ fn pause_ms(random: &mut StdRng) -> u64 {
 }
 
 #[test]
-fn every_span_of_every_owner_is_the_sum_of_what_was_booked_in_it() {
+fn every_span_equals_the_sum_of_its_recorded_work() {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().unwrap(),
         Err(_) => 7,
@@ -158,7 +159,7 @@ fn every_span_of_every_owner_is_the_sum_of_what_was_booked_in_it() {
                 true => pool.work(miner, worker, random.random_range(1..1_000)),
                 false => {
                     let reason = random.random_range(1..9);
-                    pool.refuse(miner, worker, reason, random.random_range(1..5));
+                    pool.reject(miner, worker, reason, random.random_range(1..5));
                 }
             }
             if random.random_bool(0.05) {
@@ -171,7 +172,7 @@ fn every_span_of_every_owner_is_the_sum_of_what_was_booked_in_it() {
 }
 
 #[test]
-fn of_very_many_spans_the_newest_are_given() {
+fn long_series_returns_the_newest_spans() {
     let mut pool = Pool::new();
     let days = SPANS_MAX as u64 + 20;
     for _ in 0..days {
@@ -179,24 +180,24 @@ fn of_very_many_spans_the_newest_are_given() {
         pool.work("a", "w", 1);
     }
     let query = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
-    let mut wanted = pool.wanted(query, |_| true);
-    wanted.drain(..wanted.len() - SPANS_MAX);
+    let mut expected = pool.expected(query, |_| true);
+    expected.drain(..expected.len() - SPANS_MAX);
     let view = LedgerView::new(&pool.state);
-    assert_eq!(view.pool_series(query).unwrap(), wanted);
-    let before_ms = wanted[0].start_ms;
+    assert_eq!(view.pool_series(query).unwrap(), expected);
+    let before_ms = expected[0].start_ms;
     let query = SeriesQuery { before_ms, ..query };
     assert_eq!(view.pool_series(query).unwrap().len(), 21, "the rest");
 }
 
 #[test]
-fn nobody_without_accepted_work_has_a_series() {
+fn series_requires_accepted_work() {
     let mut pool = Pool::new();
-    pool.refuse("c", "w", 3, 1);
+    pool.reject("c", "w", 3, 1);
     let view = LedgerView::new(&pool.state);
     let query = SeriesQuery { step: Step::Hour, since_ms: 0, before_ms: u64::MAX };
     assert_eq!(view.miner_series("c", query).unwrap(), None);
     assert_eq!(view.worker_series("c", "w", query).unwrap(), None);
     assert_eq!(view.worker_series("a", "unknown", query).unwrap(), None);
-    let of_pool = view.pool_series(query).unwrap();
-    assert_eq!(of_pool[0].rejects, [(3, 1)].into(), "the pool counts it");
+    let pool_spans = view.pool_series(query).unwrap();
+    assert_eq!(pool_spans[0].rejects, [(3, 1)].into(), "the pool counts it");
 }

@@ -116,7 +116,7 @@ fn seed() -> u64 {
 }
 
 /// Returns a network sample of 1,000 blocks, each with fees of `FEES`.
-fn sample_of_fees() -> Body {
+fn fee_sample() -> Body {
     Body::PublishNetworkSample(PublishNetworkSample {
         first_topoheight: 1,
         last_topoheight: 1_000,
@@ -136,7 +136,7 @@ fn all_schemes() -> Settings {
 /// of its work minus its fee, within statistical error. Blocks include transaction fees, which PPS
 /// does not pay out.
 #[test]
-fn every_scheme_pays_what_work_is_worth_less_its_fee() {
+fn every_scheme_pays_the_expected_value_minus_its_fee() {
     let seed = seed();
     let schemes = [
         ("pplns", Scheme::Pplns, 1.125 * 0.99),
@@ -148,7 +148,7 @@ fn every_scheme_pays_what_work_is_worth_less_its_fee() {
     for run in 0..16 {
         let mut pool = Pool::new(all_schemes(), seed + run);
         pool.fees_atomic = FEES;
-        pool.apply(sample_of_fees());
+        pool.apply(fee_sample());
         pool.apply(move_funds(Account::Deposits, Account::Reserve, 300 * BLOCK));
         for _ in 0..1_200 {
             for (miner, scheme, _) in schemes {
@@ -156,8 +156,8 @@ fn every_scheme_pays_what_work_is_worth_less_its_fee() {
             }
         }
         assert_eq!(verify(&pool.state).unwrap(), vec![]);
-        for (miner, _, of_a_block) in schemes {
-            let ratio = pool.earned(miner) / pool.worth[miner] / of_a_block;
+        for (miner, _, block_multiple) in schemes {
+            let ratio = pool.earned(miner) / pool.worth[miner] / block_multiple;
             paid.entry(miner).or_default().push(ratio);
         }
     }
@@ -175,7 +175,7 @@ fn every_scheme_pays_what_work_is_worth_less_its_fee() {
 /// The hopper mines only early in a round and while the network difficulty is low; the others do
 /// not hop. The network difficulty and the pool's hashrate vary throughout.
 #[test]
-fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
+fn hopping_gains_under_proportional_rewards_but_not_under_pplns() {
     let seed = seed();
     let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
     for run in 0..30 {
@@ -224,7 +224,7 @@ fn nobody_gains_by_hopping_under_pplns_and_would_if_rounds_were_shared() {
 /// A reserve sized for a ruin probability of one in five is exhausted no more often than that, and
 /// as often as the exact theory predicts for shares of this size.
 #[test]
-fn the_reserve_is_used_up_as_often_as_its_formula_says() {
+fn reserve_ruin_rate_matches_the_formula() {
     const RUNS: u64 = 400;
     /// A share's fraction of a block. `PAID` is the payment for it.
     const PART: f64 = 0.25;

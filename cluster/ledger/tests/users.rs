@@ -4,10 +4,10 @@
 mod accounts;
 mod approvals;
 mod bans;
-pub mod books;
 mod branding;
 mod contacts;
 mod destinations;
+pub mod fixture;
 mod groups;
 mod intruder;
 mod invitations;

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use common::cluster::{Nodes, default_timing, insist, wait_until};
+use common::cluster::{Nodes, default_timing, propose_with_retry, wait_until};
 use common::command;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNode;
@@ -37,7 +37,7 @@ fn main() {
 }
 
 async fn measure() {
-    let wanted_mib: u64 = match std::env::var("RAFTPOOL_BENCH_STATE_MIB") {
+    let target_mib: u64 = match std::env::var("RAFTPOOL_BENCH_STATE_MIB") {
         Ok(text) => text.parse().expect("RAFTPOOL_BENCH_STATE_MIB is a number"),
         Err(_) => 1_024,
     };
@@ -51,7 +51,7 @@ async fn measure() {
     let leader = nodes.get(1);
     let next = Arc::new(AtomicU64::new(1));
     let started = Instant::now();
-    fill(&leader, &next, wanted_mib << 20).await;
+    fill(&leader, &next, target_mib << 20).await;
     println!(
         "a ledger of {} MiB made by {} shares of as many workers in {:.0} s",
         leader.status().state.database_bytes >> 20,
@@ -65,19 +65,19 @@ async fn measure() {
 
     for id in [2, 3] {
         let new = nodes.start(id).await;
-        let took = catch_up(&nodes, &leader, &new, id).await;
-        report_catch_up("while nothing else happened", &nodes, &new, took);
+        let elapsed = catch_up(&nodes, &leader, &new, id).await;
+        report_catch_up("while nothing else happened", &nodes, &new, elapsed);
     }
     nodes.promote(&leader, &[2, 3]).await;
 
     let quiet = latency_under_load(&leader, &next, Duration::from_secs(5), async || {}).await;
     let new = nodes.start(4).await;
-    let mut took = Duration::ZERO;
+    let mut elapsed = Duration::ZERO;
     let busy = latency_under_load(&leader, &next, Duration::ZERO, async || {
-        took = catch_up(&nodes, &leader, &new, 4).await;
+        elapsed = catch_up(&nodes, &leader, &new, 4).await;
     })
     .await;
-    report_catch_up("under load without a pause", &nodes, &new, took);
+    report_catch_up("under load without a pause", &nodes, &new, elapsed);
     println!(
         "a batch of {SHARES} new workers meanwhile: p50 {} ms, p99 {} ms; before: p50 {} ms, p99 {} ms",
         busy.0, busy.1, quiet.0, quiet.1
@@ -103,12 +103,12 @@ async fn catch_up(nodes: &Nodes, leader: &RaftNode, new: &RaftNode, id: u64) -> 
     begin.elapsed()
 }
 
-fn report_catch_up(when: &str, nodes: &Nodes, new: &RaftNode, took: Duration) {
+fn report_catch_up(when: &str, nodes: &Nodes, new: &RaftNode, elapsed: Duration) {
     let bytes = new.status().state.database_bytes;
     println!(
         "a new node caught up with {} MiB in {:.1} s {when}; a plain copy with fsync of as much took {:.1} s",
         bytes >> 20,
-        took.as_secs_f64(),
+        elapsed.as_secs_f64(),
         copy_seconds(nodes.root.path(), bytes),
     );
 }
@@ -140,7 +140,7 @@ async fn propose(leader: &RaftNode, next: &AtomicU64) {
         share
     };
     let batch = credit_shares(sequence, (0..SHARES).map(share).collect());
-    insist(leader, &command(batch)).await;
+    propose_with_retry(leader, &command(batch)).await;
 }
 
 /// Returns a long, unique worker name that the database cannot compress.
@@ -163,22 +163,22 @@ async fn latency_under_load(
     let proposer = {
         let (leader, next, stop) = (leader.clone(), next.clone(), stop.clone());
         tokio::spawn(async move {
-            let mut took = Vec::new();
+            let mut elapsed = Vec::new();
             while !stop.load(Ordering::Relaxed) {
                 let begin = Instant::now();
                 propose(&leader, &next).await;
-                took.push(begin.elapsed().as_millis() as u64);
+                elapsed.push(begin.elapsed().as_millis() as u64);
             }
-            took
+            elapsed
         })
     };
     let begin = Instant::now();
     work().await;
     tokio::time::sleep(at_least.saturating_sub(begin.elapsed())).await;
     stop.store(true, Ordering::Relaxed);
-    let mut took = proposer.await.unwrap();
-    took.sort_unstable();
-    let at = |percent: usize| took[(took.len() - 1) * percent / 100];
+    let mut elapsed = proposer.await.unwrap();
+    elapsed.sort_unstable();
+    let at = |percent: usize| elapsed[(elapsed.len() - 1) * percent / 100];
     (at(50), at(99))
 }
 

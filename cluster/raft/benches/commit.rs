@@ -17,8 +17,8 @@ use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{Identity, RaftNode, RaftNodeConfig};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-const TIME: Duration = Duration::from_secs(3);
-const CROWD: u64 = 100_000;
+const RUN_DURATION: Duration = Duration::from_secs(3);
+const MANY_MINERS: u64 = 100_000;
 
 fn main() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -31,7 +31,7 @@ fn main() {
         "proposers  shares  miners  commands/s   shares/s  per bare sync   p50 us   p99 us  syncs/s"
     );
     // With `MANY_MINERS`, no miner recurs while the store still has its records cached.
-    for (shares, miners) in [(1, 50), (100, 50), (100, CROWD)] {
+    for (shares, miners) in [(1, 50), (100, 50), (100, MANY_MINERS)] {
         for proposers in [1, 8, 64] {
             let result = runtime.block_on(measure(proposers, shares, miners));
             let ratio_hundredths = result.commands * 100 / syncs.max(1);
@@ -56,26 +56,26 @@ fn bare_syncs(directory: &Path) -> (u64, u64) {
     file.write_all(&vec![0; 64 << 20]).unwrap();
     file.sync_all().unwrap();
     file.rewind().unwrap();
-    let mut took = Vec::new();
+    let mut latencies = Vec::new();
     let start = Instant::now();
-    while start.elapsed() < TIME {
+    while start.elapsed() < RUN_DURATION {
         let begin = Instant::now();
         file.write_all(&[7; 4096]).unwrap();
         file.sync_data().unwrap();
-        took.push(begin.elapsed());
+        latencies.push(begin.elapsed());
     }
-    let per_second = took.len() as u64 / TIME.as_secs();
-    (per_second, percentile(&mut took, 50))
+    let per_second = latencies.len() as u64 / RUN_DURATION.as_secs();
+    (per_second, percentile(&mut latencies, 50))
 }
 
-struct Measured {
+struct Measurement {
     commands: u64,
     syncs: u64,
     p50_us: u64,
     p99_us: u64,
 }
 
-async fn measure(proposers: u64, shares: u64, miners: u64) -> Measured {
+async fn measure(proposers: u64, shares: u64, miners: u64) -> Measurement {
     let directory = tempfile::tempdir().unwrap();
     let identity = Identity { cluster_id: [1; 16], node_id: 1 };
     let on_fatal = |reason: &str| panic!("the node stopped: {reason}");
@@ -85,29 +85,29 @@ async fn measure(proposers: u64, shares: u64, miners: u64) -> Measured {
     let sequence = AtomicU64::new(1);
     let syncs_before = node.status().log.sync.count;
     let start = Instant::now();
-    let took = join_all((0..proposers).map(|_| async {
+    let latencies = join_all((0..proposers).map(|_| async {
         let node = node.clone();
-        let mut took = Vec::new();
-        while start.elapsed() < TIME {
+        let mut latencies = Vec::new();
+        while start.elapsed() < RUN_DURATION {
             let sequence = sequence.fetch_add(1, Ordering::Relaxed);
             let batch = batch(sequence, shares, miners);
             let begin = Instant::now();
             propose(&node, batch).await;
-            took.push(begin.elapsed());
+            latencies.push(begin.elapsed());
         }
-        took
+        latencies
     }))
     .await;
     let elapsed = start.elapsed();
     let syncs = node.status().log.sync.count - syncs_before;
     node.shutdown().await;
-    let mut took: Vec<_> = took.into_iter().flatten().collect();
+    let mut latencies: Vec<_> = latencies.into_iter().flatten().collect();
     let per_second = |count: u64| count * 1_000 / elapsed.as_millis() as u64;
-    Measured {
-        commands: per_second(took.len() as u64),
+    Measurement {
+        commands: per_second(latencies.len() as u64),
         syncs: per_second(syncs),
-        p50_us: percentile(&mut took, 50),
-        p99_us: percentile(&mut took, 99),
+        p50_us: percentile(&mut latencies, 50),
+        p99_us: percentile(&mut latencies, 99),
     }
 }
 
@@ -130,8 +130,8 @@ async fn propose(node: &RaftNode, body: Body) {
     assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
 }
 
-fn percentile(took: &mut [Duration], percent: usize) -> u64 {
-    took.sort();
-    let position = (took.len() * percent / 100).min(took.len().saturating_sub(1));
-    took.get(position).map_or(0, |took| took.as_micros() as u64)
+fn percentile(latencies: &mut [Duration], percent: usize) -> u64 {
+    latencies.sort();
+    let position = (latencies.len() * percent / 100).min(latencies.len().saturating_sub(1));
+    latencies.get(position).map_or(0, |latencies| latencies.as_micros() as u64)
 }

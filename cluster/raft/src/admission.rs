@@ -75,7 +75,7 @@ impl Admission {
         let mut loads = self.loads.lock();
         let load = loads.entry(coin).or_default();
         if load.commands >= self.commands_max || units > self.units_max - load.units {
-            return Err(ChangeError::Refused(format!(
+            return Err(ChangeError::Rejected(format!(
                 "overloaded: {} proposals of about {} KiB are waiting to be committed",
                 load.commands,
                 (load.units * BYTES_UNIT) >> 10,
@@ -136,12 +136,12 @@ mod tests {
     }
 
     #[test]
-    fn proposals_are_bounded_in_number_and_given_back() {
+    fn proposals_are_limited_in_number_and_released_on_drop() {
         let admission = admission(2, 1 << 20);
         let (first, _second) =
             (admission.admit(COIN, 10).unwrap(), admission.admit(COIN, 10).unwrap());
-        let refused = admission.admit(COIN, 10).err().unwrap();
-        assert!(matches!(refused, ChangeError::Refused(why) if why.starts_with("overloaded")));
+        let error = admission.admit(COIN, 10).err().unwrap();
+        assert!(matches!(error, ChangeError::Rejected(reason) if reason.starts_with("overloaded")));
         drop(first);
         admission.admit(COIN, 10).unwrap();
         assert_eq!(admission.in_flight(), 1);
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn proposals_are_bounded_in_bytes_but_a_large_one_may_go_alone() {
+    fn proposals_are_limited_in_bytes_but_a_lone_large_one_is_admitted() {
         let admission = admission(100, 10 << 10);
         let large = admission.admit(COIN, 1 << 20).unwrap();
         assert!(admission.admit(COIN, 1).is_err());

@@ -14,8 +14,8 @@ impl RaftNode {
     /// that case.
     pub async fn back_up(&self, request: BackupRequest) -> Result<FoundBackup, StoreError> {
         let state = self.state.clone();
-        let made = tokio::task::spawn_blocking(move || state.back_up(&request));
-        made.await
+        let task = tokio::task::spawn_blocking(move || state.back_up(&request));
+        task.await
             .map_err(|panic| StoreError::Write { what: "a backup", source: Box::new(panic) })?
     }
 }

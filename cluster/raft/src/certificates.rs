@@ -14,10 +14,10 @@ mod name;
 
 mod error;
 
-pub use authority::{CertificateAuthority, CertificateTerms};
+pub use authority::{CertificateAuthority, CertificateOptions};
 pub use error::CertificateError;
 pub use name::PeerName;
-pub(crate) use name::{Shown, further_names};
+pub(crate) use name::{PeerCertificate, extra_names};
 pub use store::{CertificateStore, certified_name};
 
 /// The node's certificate, followed by any intermediates.

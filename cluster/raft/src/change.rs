@@ -14,8 +14,8 @@ use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_store::{PoolNode, StoredMembership};
 use tokio::time::Instant;
 
-use self::checks::{check_caught_up, check_majority, check_two, has_own_log};
-use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
+use self::checks::{check_caught_up, check_majority, check_not_two_voters, has_own_log};
+use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::membership::{Change, Member};
 use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
@@ -23,7 +23,7 @@ use crate::node::RaftNode;
 /// Timeout for a whole change, including retries.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for the admission request to a node that is being added.
-const ASK_TIMEOUT: Duration = Duration::from_secs(3);
+const ADMIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 type Result = std::result::Result<(), ChangeError>;
 
@@ -32,30 +32,32 @@ impl RaftNode {
     pub(crate) async fn change(&self, change: Change) -> Result {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let route = Route::begin(self.config.identity.node_id);
-        self.until_led(deadline, || self.change_for_peer(change.clone(), route)).await
+        self.retry_until_accepted(deadline, || self.change_for_peer(change.clone(), route)).await
     }
 
     /// Like `change`, but without retries.
     pub(crate) async fn change_for_peer(&self, change: Change, route: Route) -> Result {
-        if let Some(reason) = self.stopped() {
-            return refused(format!("the node has stopped: {reason}"));
+        if let Some(reason) = self.stop_reason() {
+            return rejected(format!("the node has stopped: {reason}"));
         }
-        if self.leads() {
+        if self.is_leader() {
             let changed = tokio::time::timeout(CHANGE_TIMEOUT, self.change_here(change)).await;
-            let late = || ChangeError::Unknown("not committed in time".to_owned());
-            return changed.unwrap_or_else(|_| Err(late()));
+            let timed_out = || ChangeError::Unknown("not committed in time".to_owned());
+            return changed.unwrap_or_else(|_| Err(timed_out()));
         }
-        match self.leader_elsewhere() {
+        match self.remote_leader() {
             Some((leader, address)) if route.hops < HOPS_MAX => {
-                self.pass_change_on(&change, (leader, &address), route.next()).await
+                self.forward_change(&change, (leader, &address), route.next()).await
             }
-            Some((leader, _)) => Err(ChangeError::NotLed(format!("node {leader} is the leader"))),
-            None => Err(ChangeError::NotLed("no leader is known".to_owned())),
+            Some((leader, _)) => {
+                Err(ChangeError::NotLeader(format!("node {leader} is the leader")))
+            }
+            None => Err(ChangeError::NotLeader("no leader is known".to_owned())),
         }
     }
 
     /// Forwards a change to a node that is the leader or knows the leader.
-    pub(crate) async fn pass_change_on(
+    pub(crate) async fn forward_change(
         &self,
         change: &Change,
         leader: (u64, &str),
@@ -70,8 +72,8 @@ impl RaftNode {
         let call = self.forward(leader, CHANGE_TIMEOUT, message, PeerClient::change_members);
         match call.await?.result {
             Some(Changed::Done(_)) => Ok(()),
-            Some(Changed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
-            Some(Changed::Refused(reason)) => Err(ChangeError::Refused(reason)),
+            Some(Changed::NotLeader(reason)) => Err(ChangeError::NotLeader(reason)),
+            Some(Changed::Refused(reason)) => Err(ChangeError::Rejected(reason)),
             Some(Changed::Unknown(reason)) => Err(ChangeError::Unknown(reason)),
             None => Err(ChangeError::Unknown("the response has no result".to_owned())),
         }
@@ -83,7 +85,9 @@ impl RaftNode {
         self.finish_joint().await?;
         match change {
             Change::AddLearner(add) => self.add_here(add.node_id, add.address).await,
-            Change::Promote(asked) => self.promote_here(&asked.node_ids, asked.is_forced).await,
+            Change::Promote(promote) => {
+                self.promote_here(&promote.node_ids, promote.is_forced).await
+            }
             Change::Remove(remove) => self.remove_here(remove.node_id, remove.is_forced).await,
             Change::Transfer(transfer) => self.transfer_here(transfer.node_id).await,
             Change::Swap(swap) => self.swap_here(swap.old_node_id, swap.new_node_id).await,
@@ -104,7 +108,7 @@ impl RaftNode {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         match self.wait_applied(index, deadline).await {
             true => Ok(()),
-            false => Err(ChangeError::NotLed(format!(
+            false => Err(ChangeError::NotLeader(format!(
                 "the previous change is not committed: entry {index} is not applied yet"
             ))),
         }
@@ -125,10 +129,10 @@ impl RaftNode {
 
     async fn add_here(&self, node_id: u64, address: String) -> Result {
         if let Err(error) = address.parse::<PeerAddress>() {
-            return refused(error.to_string());
+            return rejected(error.to_string());
         }
         if self.channels.is_none() {
-            return refused(
+            return rejected(
                 "this node is standalone: add a [cluster] section to its configuration and restart \
                  it first",
             );
@@ -136,27 +140,27 @@ impl RaftNode {
         let stored = self.stored_membership();
         let members = self.members_here();
         if let Some(known) = members.iter().find(|member| member.node_id == node_id) {
-            return self.add_again(known, &address).await;
+            return self.add_existing(known, &address).await;
         }
         if let Some(other) = members.iter().find(|member| member.address == address) {
             let other = other.node_id;
-            return refused(format!("node {other} already uses address {address}"));
+            return rejected(format!("node {other} already uses address {address}"));
         }
         let ids_up_to = self.ids_up_to();
         if node_id <= ids_up_to {
-            return refused(format!(
+            return rejected(format!(
                 "node IDs are never reused, and the cluster has seen IDs up to {ids_up_to}: use {} \
                  or higher",
                 ids_up_to + 1
             ));
         }
-        let status = self.ask_status((node_id, &address)).await?;
+        let status = self.new_member_status((node_id, &address)).await?;
         if has_own_log(node_id, &status) {
-            return refused(format!(
+            return rejected(format!(
                 "node {node_id} already has its own log: start it with an empty data directory"
             ));
         }
-        self.ask_admit((node_id, &address)).await?;
+        self.request_admission((node_id, &address)).await?;
         let node = PoolNode { peer_address: address, ..PoolNode::default() };
         let change = ChangeMembers::AddNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await
@@ -164,18 +168,18 @@ impl RaftNode {
 
     /// Handles adding a node that is already a member. The leader that added it may have failed
     /// before admitting it.
-    async fn add_again(&self, known: &Member, address: &str) -> Result {
+    async fn add_existing(&self, known: &Member, address: &str) -> Result {
         let node_id = known.node_id;
         if known.address != address {
             let known = &known.address;
-            return refused(format!("node {node_id} is already a member, at {known}"));
+            return rejected(format!("node {node_id} is already a member, at {known}"));
         }
-        let status = self.ask_status((node_id, address)).await?;
+        let status = self.new_member_status((node_id, address)).await?;
         match (status.is_initialized, known.is_voter, known.matched_index) {
             (true, _, _) => Ok(()),
             // The node has never been a voter and is not known to have stored anything.
-            (false, false, None) => self.ask_admit((node_id, address)).await,
-            (false, _, _) => refused(format!(
+            (false, false, None) => self.request_admission((node_id, address)).await,
+            (false, _, _) => rejected(format!(
                 "node {node_id} is a member that has lost its data, including its vote and log: \
                  remove node {node_id} and add the machine with a new ID"
             )),
@@ -189,7 +193,7 @@ impl RaftNode {
         let mut new = BTreeSet::new();
         for node_id in node_ids {
             let Some(member) = members.iter().find(|member| member.node_id == *node_id) else {
-                return refused(format!("node {node_id} is not a member: add it first"));
+                return rejected(format!("node {node_id} is not a member: add it first"));
             };
             if voters.contains(node_id) {
                 continue;
@@ -201,7 +205,7 @@ impl RaftNode {
             return Ok(());
         }
         voters.extend(&new);
-        check_two(&voters, is_forced)?;
+        check_not_two_voters(&voters, is_forced)?;
         check_majority(&members, &voters)?;
         self.write_membership(&stored, ChangeMembers::AddVoterIds(new), true).await
     }
@@ -217,16 +221,16 @@ impl RaftNode {
                 let mut voters = voters(&members);
                 voters.remove(&node_id);
                 if voters.is_empty() {
-                    return refused(format!("node {node_id} is the only voter"));
+                    return rejected(format!("node {node_id} is the only voter"));
                 }
-                check_two(&voters, is_forced)?;
+                check_not_two_voters(&voters, is_forced)?;
                 check_majority(&members, &voters)?;
                 ChangeMembers::RemoveVoters(ids)
             }
             false => ChangeMembers::RemoveNodes(ids),
         };
         self.hand_over_before_leaving(node_id).await?;
-        self.keep_ids(node_id).await?;
+        self.preserve_max_id(node_id).await?;
         let stored = self.stored_membership();
         self.write_membership(&stored, change, false).await
     }
@@ -235,38 +239,38 @@ impl RaftNode {
     async fn swap_here(&self, old: u64, new: u64) -> Result {
         let members = self.members_here();
         let find = |node_id| members.iter().find(|member| member.node_id == node_id);
-        let Some(newcomer) = find(new) else {
-            return refused(format!("node {new} is not a member: add it first"));
+        let Some(replacement) = find(new) else {
+            return rejected(format!("node {new} is not a member: add it first"));
         };
         let Some(leaving) = find(old) else {
-            return match newcomer.is_voter {
+            return match replacement.is_voter {
                 true => Ok(()),
-                false => refused(format!("node {old} is not a member")),
+                false => rejected(format!("node {old} is not a member")),
             };
         };
         if !leaving.is_voter {
-            return refused(format!("node {old} is not a voter: remove it instead"));
+            return rejected(format!("node {old} is not a voter: remove it instead"));
         }
-        check_caught_up(newcomer)?;
+        check_caught_up(replacement)?;
         let mut voters = voters(&members);
         voters.remove(&old);
         voters.insert(new);
         check_majority(&members, &voters)?;
         self.hand_over_before_leaving(old).await?;
-        self.keep_ids(old).await?;
+        self.preserve_max_id(old).await?;
         let stored = self.stored_membership();
         self.write_membership(&stored, ChangeMembers::ReplaceAllVoters(voters), false).await
     }
 
     /// Ensures that the highest node ID ever used is still recorded after `leaving` is removed.
-    async fn keep_ids(&self, leaving: u64) -> Result {
+    async fn preserve_max_id(&self, leaving: u64) -> Result {
         let stored = self.stored_membership();
         let all = ids_up_to(stored.membership().nodes());
         let staying = stored.membership().nodes();
         let kept = ids_up_to(staying.filter(|(node_id, _)| **node_id != leaving));
         let own_id = self.config.identity.node_id;
         let Some(own) = stored.membership().get_node(&own_id) else {
-            return refused("the leader is not a member");
+            return rejected("the leader is not a member");
         };
         if kept >= all {
             return Ok(());
@@ -292,30 +296,30 @@ impl RaftNode {
         let unchanged =
             Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
         let written = self.raft.change_membership_if(change, retain, [unchanged]).await;
-        written.map(drop).map_err(ChangeError::of_write)
+        written.map(drop).map_err(ChangeError::from_write)
     }
 
     /// Fetches the status of a node that is being added, and checks that it is compatible.
-    async fn ask_status(
+    async fn new_member_status(
         &self,
         peer: (u64, &str),
     ) -> std::result::Result<peer::StatusResponse, ChangeError> {
-        let status = self.ask_node(peer).await;
-        let status = status.or_else(|error| refused(error.to_string()))?;
+        let status = self.query_status(peer).await;
+        let status = status.or_else(|error| rejected(error.to_string()))?;
         if status.command_format != COMMAND_FORMAT {
-            return refused(format!(
+            return rejected(format!(
                 "node {} uses command format {}, but the cluster uses {COMMAND_FORMAT}: run \
                  compatible versions",
                 peer.0, status.command_format
             ));
         }
-        self.check_newcomer(&status)?;
+        self.check_joining_version(&status)?;
         Ok(status)
     }
 
-    async fn ask_admit(&self, peer: (u64, &str)) -> Result {
-        let call = self.forward(peer, ASK_TIMEOUT, peer::AdmitRequest {}, PeerClient::admit);
-        call.await.map(drop).or_else(|error| refused(error.to_string()))
+    async fn request_admission(&self, peer: (u64, &str)) -> Result {
+        let call = self.forward(peer, ADMIT_TIMEOUT, peer::AdmitRequest {}, PeerClient::admit);
+        call.await.map(drop).or_else(|error| rejected(error.to_string()))
     }
 
     /// Returns the highest node ID that the cluster has ever used, as far as this node knows.

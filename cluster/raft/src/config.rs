@@ -99,7 +99,7 @@ impl RaftNodeConfig {
     pub(crate) fn openraft(&self) -> Result<Arc<Config>, RaftNodeError> {
         let config = Config {
             cluster_name: "raftpool".to_owned(),
-            heartbeat_interval: self.timing.answer_limit_ms(),
+            heartbeat_interval: self.timing.response_timeout_ms(),
             election_timeout_min: self.timing.election_timeout_ms,
             election_timeout_max: self.timing.election_timeout_max_ms(),
             enable_pre_vote: Some(true),
@@ -179,7 +179,7 @@ impl Timing {
     /// openraft uses one setting for both this timeout and the heartbeat interval. It is given the
     /// timeout, and this crate triggers the more frequent heartbeats itself. If responses never
     /// arrive in time, each leader in turn loses its lease and is replaced.
-    pub(crate) fn answer_limit_ms(self) -> u64 {
+    pub(crate) fn response_timeout_ms(self) -> u64 {
         self.heartbeat_ms.max(self.election_timeout_ms * 4 / 5)
     }
 
@@ -190,7 +190,7 @@ impl Timing {
     }
 
     /// Returns the time without leader contact after which a new leader is expected.
-    pub(crate) fn patience(self) -> Duration {
+    pub(crate) fn leader_loss_timeout(self) -> Duration {
         Duration::from_millis(2 * self.election_timeout_max_ms())
     }
 }
@@ -242,7 +242,7 @@ mod tests {
     use crate::testing;
 
     #[test]
-    fn usual_settings_are_valid_and_keep_openrafts_own_snapshots_off() {
+    fn defaults_are_valid_and_disable_openraft_snapshot_policy() {
         let config = testing::config("unused", 1);
         let openraft = config.openraft().unwrap();
         assert_eq!(openraft.snapshot_policy, SnapshotPolicy::Never);
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn every_timing_that_a_configuration_may_have_is_one_that_openraft_takes() {
+    fn openraft_accepts_every_allowed_timing() {
         for (heartbeat_ms, election_timeout_ms) in [(10, 20), (100, 250), (30_000, 60_000)] {
             let mut config = testing::config("unused", 1);
             config.timing = Timing { heartbeat_ms, election_timeout_ms };

@@ -28,19 +28,19 @@ use raftpool_store::{FailStop, StateReader};
 use tokio::time::Instant;
 
 use self::comparison::{Comparison, Difference, Finding};
+use crate::member_registry::MemberRegistry;
 use crate::monitor::every;
 use crate::network::{Channels, PeerClient, Purpose, checkpoints_of, peer};
 use crate::node::Raft;
-use crate::roster::Roster;
 use crate::status::Role;
 
-pub(crate) use self::removal::MembersKnown;
+pub(crate) use self::removal::MembershipView;
 
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The results of the comparisons so far.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Compared {
+pub(crate) struct DivergenceStatus {
     /// A description of how this node differs from others, if it does.
     pub(crate) divergence: Option<String>,
     /// Highest index at which all responding nodes agreed.
@@ -48,19 +48,19 @@ pub(crate) struct Compared {
 }
 
 /// The task that compares this node's ledger with those of its peers.
-pub(crate) struct Watcher {
+pub(crate) struct DivergenceWatcher {
     pub(crate) node_id: u64,
     pub(crate) interval: Duration,
     pub(crate) data_directory: PathBuf,
     pub(crate) channels: Arc<Channels>,
-    pub(crate) roster: Arc<Roster>,
+    pub(crate) registry: Arc<MemberRegistry>,
     pub(crate) raft: Raft,
     pub(crate) reader: StateReader,
     pub(crate) fail_stop: Arc<FailStop>,
-    pub(crate) compared: Arc<Mutex<Compared>>,
+    pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
 }
 
-impl Watcher {
+impl DivergenceWatcher {
     /// Runs until the node fail-stops.
     pub(crate) async fn run(self) {
         let mut interval = every(self.interval);
@@ -69,33 +69,33 @@ impl Watcher {
         while self.fail_stop.reason().is_none() {
             interval.tick().await;
             let (voters, peers) = self.members();
-            let answers = self.ask(peers).await;
-            if let Some(index) = self.removed_at(&answers) {
-                return self.end_removed(index);
+            let responses = self.query_peers(peers).await;
+            if let Some(index) = self.removed_at(&responses) {
+                return self.stop_as_removed(index);
             }
-            let answers = answers.into_iter().map(|(node_id, answer)| {
-                let answer = answer.filter(|status| status.role != Role::Stopped.name());
-                (node_id, answer.map(|status| checkpoints_of(&status)))
+            let responses = responses.into_iter().map(|(node_id, response)| {
+                let response = response.filter(|status| status.role != Role::Stopped.name());
+                (node_id, response.map(|status| checkpoints_of(&status)))
             });
-            let answers = answers.collect();
+            let responses = responses.collect();
             // Read the local checkpoints after the responses arrive, so that they reach as far as
             // the peers'.
             let own = self.reader.checkpoints();
-            let judgement = comparison.judge(self.node_id, &voters, &own, answers);
-            for finding in &judgement.findings {
+            let result = comparison.evaluate(self.node_id, &voters, &own, responses);
+            for finding in &result.findings {
                 if let Finding::Undecided(difference) = finding {
                     undecided_since.get_or_insert(difference.index);
                 }
                 self.report(finding, voters.len());
             }
             // Previously missing voters are back and agree with this node.
-            if undecided_since.is_some_and(|index| judgement.confirmed_index >= Some(index)) {
+            if undecided_since.is_some_and(|index| result.confirmed_index >= Some(index)) {
                 tracing::info!("a majority of voters has the same ledger as this node");
                 undecided_since = None;
-                self.compared.lock().divergence = None;
+                self.divergence_status.lock().divergence = None;
             }
-            let mut compared = self.compared.lock();
-            compared.index = compared.index.max(judgement.agreed_index);
+            let mut divergence_status = self.divergence_status.lock();
+            divergence_status.index = divergence_status.index.max(result.agreed_index);
         }
     }
 
@@ -107,22 +107,24 @@ impl Watcher {
         let peers = membership.nodes().filter(|(id, _)| **id != self.node_id);
         (
             membership.voter_ids().collect(),
-            peers.map(|(id, node)| (*id, self.roster.way_to(*id, &node.peer_address))).collect(),
+            peers
+                .map(|(id, node)| (*id, self.registry.dial_address(*id, &node.peer_address)))
+                .collect(),
         )
     }
 
     /// Returns the index of the entry that removed this node, if this node or a peer knows of one.
-    fn removed_at(&self, answers: &BTreeMap<u64, Option<peer::StatusResponse>>) -> Option<u64> {
+    fn removed_at(&self, responses: &BTreeMap<u64, Option<peer::StatusResponse>>) -> Option<u64> {
         let own = {
             let metrics = self.raft.metrics();
-            MembersKnown::here(&metrics.borrow_watched())
+            MembershipView::from_metrics(&metrics.borrow_watched())
         };
-        let told = answers.values().flatten().map(MembersKnown::told);
-        let mut known = told.chain([own]);
+        let reported = responses.values().flatten().map(MembershipView::from_status);
+        let mut known = reported.chain([own]);
         known.find_map(|known| known.removal_of(self.node_id))
     }
 
-    fn end_removed(&self, index: u64) {
+    fn stop_as_removed(&self, index: u64) {
         let (id, directory) = (self.node_id, self.data_directory.display());
         self.fail_stop.trip(&format!(
             "node {id} was removed from the cluster by entry {index}, and its ID cannot be reused; \
@@ -132,34 +134,34 @@ impl Watcher {
     }
 
     /// Queries the status of all peers. A peer that does not respond maps to `None`.
-    async fn ask(
+    async fn query_peers(
         &self,
         peers: BTreeMap<u64, String>,
     ) -> BTreeMap<u64, Option<peer::StatusResponse>> {
         let channels = &self.channels;
-        let asked = peers.into_iter().map(|(node_id, address)| async move {
-            let asked_at = Instant::now();
-            let answer = channels.call(
+        let queries = peers.into_iter().map(|(node_id, address)| async move {
+            let sent_at = Instant::now();
+            let response = channels.call(
                 (node_id, &address),
                 Purpose::Forward,
-                ANSWER_TIMEOUT,
+                RESPONSE_TIMEOUT,
                 peer::StatusRequest {},
                 PeerClient::status,
             );
-            let answer = answer.await.ok();
-            if answer.is_some() {
-                self.roster.answered(node_id, asked_at.elapsed());
+            let response = response.await.ok();
+            if response.is_some() {
+                self.registry.record_round_trip(node_id, sent_at.elapsed());
             }
-            (node_id, answer)
+            (node_id, response)
         });
-        join_all(asked).await.into_iter().collect()
+        join_all(queries).await.into_iter().collect()
     }
 
     fn report(&self, finding: &Finding, voters: usize) {
         match finding {
-            Finding::OwnIsWrong { index, own, theirs, nodes } => {
+            Finding::SelfDiverged { index, own, theirs, nodes } => {
                 let (own, theirs) = (hex::encode(own), hex::encode(theirs));
-                let (id, nodes) = (self.node_id, list(nodes));
+                let (id, nodes) = (self.node_id, format_nodes(nodes));
                 let directory = self.data_directory.display();
                 let reason = format!(
                     "the ledger of node {id} has diverged: at index {index} its digest is {own}, \
@@ -167,14 +169,14 @@ impl Watcher {
                      {directory} for inspection and replace node {id} with a new node (`raftpool \
                      cluster replace`)"
                 );
-                self.compared.lock().divergence = Some(reason.clone());
+                self.divergence_status.lock().divergence = Some(reason.clone());
                 self.fail_stop.trip(&reason);
                 // Stop leading and sending snapshots now, without waiting for the process to exit.
                 // This needs its own task, because the current one is aborted with the node.
                 let raft = self.raft.clone();
                 tokio::spawn(async move { raft.shutdown().await });
             }
-            Finding::PeerIsWrong(difference) => {
+            Finding::PeerDiverged(difference) => {
                 let difference = self.describe(difference);
                 tracing::error!(
                     difference,
@@ -189,7 +191,7 @@ impl Watcher {
                     "ledgers have diverged and the correct one cannot be determined: neither has a \
                      majority of voters"
                 );
-                self.compared.lock().divergence = Some(format!(
+                self.divergence_status.lock().divergence = Some(format!(
                     "{difference}; neither has a majority of the {voters} voters, so the correct \
                      one cannot be determined"
                 ));
@@ -209,7 +211,7 @@ impl Watcher {
 }
 
 /// Formats IDs as "node 2", "nodes 2 and 3" or "nodes 2, 3 and 5".
-fn list(nodes: &[u64]) -> String {
+fn format_nodes(nodes: &[u64]) -> String {
     let names: Vec<_> = nodes.iter().map(u64::to_string).collect();
     match names.split_last() {
         None => "no node".to_owned(),

@@ -11,12 +11,12 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_store::Proposal;
 use tokio::time::Instant;
 
-use crate::leader::{ChangeError, refused};
+use crate::leader::{ChangeError, rejected};
 use crate::node::RaftNode;
 
 /// How long a failed dry run stays in the status. The leader's periodic tasks retry their commands
 /// much sooner.
-const REPORTED_FOR: Duration = Duration::from_secs(600);
+const REPORT_DURATION: Duration = Duration::from_secs(600);
 
 /// The most recent dry run failure.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(crate) struct FailedDryRun(Mutex<Option<(Instant, String)>>);
 impl FailedDryRun {
     pub(crate) fn recent(&self) -> Option<String> {
         let newest = self.0.lock().clone();
-        newest.and_then(|(at, text)| (at.elapsed() < REPORTED_FOR).then_some(text))
+        newest.and_then(|(at, text)| (at.elapsed() < REPORT_DURATION).then_some(text))
     }
 }
 
@@ -44,8 +44,8 @@ impl RaftNode {
             let mut failure = None;
             // Ignore read errors: if the state cannot be opened, the write fails too.
             let _ = reader.read(&mut |state| {
-                let tried = LedgerView::new(state).dry_run(proposal.command(), leadership.term);
-                failure = tried.err().map(|error| crate::error::chain(&error));
+                let result = LedgerView::new(state).dry_run(proposal.command(), leadership.term);
+                failure = result.err().map(|error| crate::error::chain(&error));
                 Ok(())
             });
             failure
@@ -54,11 +54,11 @@ impl RaftNode {
             Ok(Some(failure)) => failure,
             Err(error) if error.is_panic() => "applying it causes a panic".to_owned(),
             Ok(None) => return Ok(()),
-            Err(_) => return refused("the node is stopping"),
+            Err(_) => return rejected("the node is stopping"),
         };
         let text = format!("{name} was not proposed, because it would stop every node: {failure}");
         tracing::error!(command = name, failure, "command failed its dry run");
         *self.failed_dry_run.0.lock() = Some((Instant::now(), text.clone()));
-        refused(text)
+        rejected(text)
     }
 }

@@ -22,16 +22,14 @@ pub enum RaftNodeError {
         source: std::io::Error,
     },
     #[error("cannot set up DNS resolution: {reason}")]
-    Resolver {
-        reason: String,
-    },
+    Resolver { reason: String },
     /// The data directory is empty, but the cluster has already used this node's ID.
-    #[error("{}", id_in_use(*node_id, *is_member, *told_by, *next_node_id))]
+    #[error("{}", id_in_use(*node_id, *is_member, *reported_by, *next_node_id))]
     IdInUse {
         node_id: u64,
         /// Whether the ID still belongs to a member.
         is_member: bool,
-        told_by: u64,
+        reported_by: u64,
         /// The lowest unused ID.
         next_node_id: u64,
     },
@@ -52,9 +50,7 @@ pub enum RaftNodeError {
     /// Consensus stopped immediately, because the recovered state is inconsistent or storage
     /// failed.
     #[error("cannot start consensus: {reason}")]
-    Consensus {
-        reason: String,
-    },
+    Consensus { reason: String },
     #[error("no leader within {timeout_ms} ms: {state}")]
     NoLeader {
         timeout_ms: u64,
@@ -63,7 +59,7 @@ pub enum RaftNodeError {
     },
 }
 
-fn id_in_use(node_id: u64, is_member: bool, told_by: u64, next_node_id: u64) -> String {
+fn id_in_use(node_id: u64, is_member: bool, reported_by: u64, next_node_id: u64) -> String {
     let (state, command) = match is_member {
         true => (
             "is a cluster member, so it has lost its data, including its vote and log",
@@ -75,7 +71,7 @@ fn id_in_use(node_id: u64, is_member: bool, told_by: u64, next_node_id: u64) -> 
         ),
     };
     format!(
-        "the data directory is empty, but node {told_by} reports that node {node_id} {state}: give \
+        "the data directory is empty, but node {reported_by} reports that node {node_id} {state}: give \
          this machine a certificate and node.id for node {next_node_id} (`raftpool cluster issue \
          {next_node_id}`), start it, and run `{command}` on a member"
     )

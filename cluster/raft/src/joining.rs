@@ -12,20 +12,21 @@ use tokio::net::TcpListener;
 
 use crate::error::RaftNodeError;
 use crate::leader::ChangeError;
-use crate::network::{ANYBODY, Listener, Service, peer};
+use crate::network::{ANY_NODE, Listener, Service, peer};
 use crate::node::RaftNode;
 
 impl RaftNode {
     /// Bootstraps, rejoins or waits for a cluster, depending on the data directory and the
     /// configuration.
-    pub(crate) async fn join_in(
+    pub(crate) async fn join(
         self: &Arc<Self>,
         listener: Option<(TcpListener, SocketAddr)>,
     ) -> Result<(), RaftNodeError> {
-        let is_founded = self.raft.is_initialized().await;
-        let is_founded = is_founded.map_err(|fatal| self.failed(fatal.to_string()))?;
+        let is_initialized = self.raft.is_initialized().await;
+        let is_initialized =
+            is_initialized.map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         let has_peers = self.config.peers.is_some();
-        if is_founded || !has_peers {
+        if is_initialized || !has_peers {
             self.admit();
         }
         // Load the membership before accepting peers, because openraft publishes its metrics
@@ -35,34 +36,35 @@ impl RaftNode {
             (members.effective().clone(), members.committed().clone())
         });
         let members = members.await;
-        let (effective, committed) = members.map_err(|fatal| self.failed(fatal.to_string()))?;
-        self.roster.learn(&effective, &committed);
+        let (effective, committed) =
+            members.map_err(|fatal| self.consensus_error(fatal.to_string()))?;
+        self.registry.update(&effective, &committed);
         if let (Some(listener), Some(certificates)) = (listener, &self.certificates) {
             let (identity, service) = (self.config.identity, Service::new(self));
             let listener = Listener::serve(listener, identity, certificates.clone(), service);
             *self.listener.lock() = Some(listener);
         }
-        if !is_founded && has_peers {
-            return self.refuse_known_id().await;
+        if !is_initialized && has_peers {
+            return self.check_id_unused().await;
         }
-        if is_founded && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
+        if is_initialized && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
             return Ok(());
         }
-        match is_founded {
+        match is_initialized {
             // A sole voter is the only possible leader, so skip the election timeout.
             true => self.raft.trigger().elect(false).await,
             false => self.initialize().await,
         }
-        .map_err(|fatal| self.failed(fatal.to_string()))?;
+        .map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         self.wait_recovered().await?;
-        self.tell_address().await
+        self.record_own_address().await
     }
 
     /// Fails if the cluster has already used this node's ID. With an empty data directory, that
     /// ID's vote and log are lost.
-    async fn refuse_known_id(&self) -> Result<(), RaftNodeError> {
+    async fn check_id_unused(&self) -> Result<(), RaftNodeError> {
         let node_id = self.config.identity.node_id;
-        for status in self.ask_seeds().await {
+        for status in self.query_seeds().await {
             let known = status.members.iter().find(|member| member.node_id == node_id);
             let is_used = match known {
                 // A learner with no known replicated entries may merely have restarted.
@@ -73,7 +75,7 @@ impl RaftNode {
                 return Err(RaftNodeError::IdInUse {
                     node_id,
                     is_member: known.is_some(),
-                    told_by: status.node_id,
+                    reported_by: status.node_id,
                     next_node_id: status.ids_up_to + 1,
                 });
             }
@@ -83,18 +85,18 @@ impl RaftNode {
 
     /// Returns the status of the seeds and of the leaders that they name. Seeds that are
     /// unresponsive or not in a cluster are omitted.
-    async fn ask_seeds(&self) -> Vec<peer::StatusResponse> {
+    async fn query_seeds(&self) -> Vec<peer::StatusResponse> {
         let seeds = self.config.seeds();
-        let asked = seeds.iter().map(|seed| self.ask_node((ANYBODY, seed)));
-        let mut answers = Vec::new();
-        for (seed, answer) in seeds.iter().zip(join_all(asked).await) {
-            match answer {
-                Ok(status) if status.is_initialized => answers.push(status),
+        let queries = seeds.iter().map(|seed| self.query_status((ANY_NODE, seed)));
+        let mut responses = Vec::new();
+        for (seed, response) in seeds.iter().zip(join_all(queries).await) {
+            match response {
+                Ok(status) if status.is_initialized => responses.push(status),
                 Ok(_) => {}
                 Err(error) => tracing::info!(seed, %error, "seed node is not responding"),
             }
         }
-        let mut leaders: Vec<_> = answers
+        let mut leaders: Vec<_> = responses
             .iter()
             .flat_map(|status| &status.members)
             .filter(|member| member.is_leader)
@@ -103,9 +105,9 @@ impl RaftNode {
         leaders.sort();
         leaders.dedup();
         for (leader, address) in leaders {
-            answers.extend(self.ask_node((leader, &address)).await);
+            responses.extend(self.query_status((leader, &address)).await);
         }
-        answers
+        responses
     }
 
     /// Bootstraps a single-node cluster if this node is waiting with an empty data directory. Does
@@ -114,13 +116,13 @@ impl RaftNode {
     /// # Errors
     ///
     /// Fails if a seed reports that the cluster already exists, or the node has stopped.
-    pub async fn found_cluster(&self) -> Result<(), ChangeError> {
+    pub async fn bootstrap_cluster(&self) -> Result<(), ChangeError> {
         let stopped = |fatal: Fatal<TypeConfig>| ChangeError::Unknown(fatal.to_string());
         if self.raft.is_initialized().await.map_err(stopped)? {
             return Ok(());
         }
-        if let Some(status) = self.ask_seeds().await.first() {
-            return Err(ChangeError::Refused(format!(
+        if let Some(status) = self.query_seeds().await.first() {
+            return Err(ChangeError::Rejected(format!(
                 "node {} reports that the cluster already exists: add this node to it (on a \
                  member: `raftpool cluster add CONFIG {} {}`)",
                 status.node_id, self.config.identity.node_id, self.address
@@ -146,9 +148,9 @@ impl RaftNode {
 
     async fn wait_recovered(&self) -> Result<(), RaftNodeError> {
         let timeout = self.config.start_timeout;
-        let recovered = self.recovered(timeout).await;
-        if let Some(reason) = self.stopped() {
-            return Err(self.failed(reason));
+        let recovered = self.wait_for_recovery(timeout).await;
+        if let Some(reason) = self.stop_reason() {
+            return Err(self.consensus_error(reason));
         }
         recovered.map_err(|error| RaftNodeError::NoLeader {
             timeout_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX),
@@ -158,7 +160,7 @@ impl RaftNode {
 
     /// Writes this node's address into the membership if it is the only member, since it may have
     /// been standalone or may have moved. Other nodes' addresses are recorded when they are added.
-    async fn tell_address(&self) -> Result<(), RaftNodeError> {
+    async fn record_own_address(&self) -> Result<(), RaftNodeError> {
         let stored = self.stored_membership();
         let node_id = self.config.identity.node_id;
         let mut nodes = stored.membership().nodes();
@@ -172,6 +174,6 @@ impl RaftNode {
         let node = PoolNode { peer_address: self.address.clone(), ..own };
         let change = openraft::ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         let written = self.write_membership(&stored, change, true).await;
-        written.map_err(|error| self.failed(error.to_string()))
+        written.map_err(|error| self.consensus_error(error.to_string()))
     }
 }

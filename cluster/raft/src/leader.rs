@@ -13,23 +13,23 @@ use raftpool_ledger::Cluster;
 use raftpool_store::TypeConfig;
 use tokio::time::Instant;
 
-use crate::network::AskError;
+use crate::network::PeerRpcError;
 use crate::node::RaftNode;
 
 /// Maximum number of times that a request is forwarded: once to the leader, and once from a former
 /// leader to its successor.
 pub(crate) const HOPS_MAX: u32 = 2;
 /// Delay between attempts, unless leadership changes sooner.
-const RETRY_PAUSE: Duration = Duration::from_millis(30);
+const RETRY_DELAY: Duration = Duration::from_millis(30);
 
 /// An operation on the leader failed, or its outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// No leader accepted the operation. It is safe to retry.
     #[error("no leader accepted the change: {0}")]
-    NotLed(String),
+    NotLeader(String),
     #[error("rejected: {0}")]
-    Refused(String),
+    Rejected(String),
     /// The operation may still take effect. Check the state before retrying.
     #[error("outcome unknown: {0}")]
     Unknown(String),
@@ -38,41 +38,41 @@ pub enum ChangeError {
 impl ChangeError {
     pub(crate) fn into_reason(self) -> String {
         match self {
-            Self::NotLed(reason) | Self::Refused(reason) | Self::Unknown(reason) => reason,
+            Self::NotLeader(reason) | Self::Rejected(reason) | Self::Unknown(reason) => reason,
         }
     }
 
     /// Classifies the error of an openraft write.
-    pub(crate) fn of_write(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Self {
+    pub(crate) fn from_write(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Self {
         match error {
             RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
-                Self::NotLed(reason_of(&forward))
+                Self::NotLeader(reason_of(&forward))
             }
             RaftError::APIError(ClientWriteError::LogEntryDiscarded(forward)) => {
                 let reason = reason_of(&forward);
                 Self::Unknown(format!("the leader changed after the entry was written: {reason}"))
             }
             RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => {
-                Self::NotLed("the membership was changed concurrently".to_owned())
+                Self::NotLeader("the membership was changed concurrently".to_owned())
             }
             RaftError::APIError(error @ ClientWriteError::ChangeMembershipError(_)) => {
-                Self::Refused(error.to_string())
+                Self::Rejected(error.to_string())
             }
             RaftError::Fatal(fatal) => Self::Unknown(format!("the node has stopped: {fatal}")),
         }
     }
 }
 
-pub(crate) fn refused<T>(reason: impl Into<String>) -> Result<T, ChangeError> {
-    Err(ChangeError::Refused(reason.into()))
+pub(crate) fn rejected<T>(reason: impl Into<String>) -> Result<T, ChangeError> {
+    Err(ChangeError::Rejected(reason.into()))
 }
 
-impl From<AskError> for ChangeError {
-    fn from(error: AskError) -> Self {
+impl From<PeerRpcError> for ChangeError {
+    fn from(error: PeerRpcError) -> Self {
         match error {
-            AskError::NotSent(reason) => Self::NotLed(reason),
-            AskError::Refused(reason) => Self::Refused(reason),
-            AskError::NoAnswer(reason) => Self::Unknown(reason),
+            PeerRpcError::NotSent(reason) => Self::NotLeader(reason),
+            PeerRpcError::Rejected(reason) => Self::Rejected(reason),
+            PeerRpcError::NoResponse(reason) => Self::Unknown(reason),
         }
     }
 }
@@ -94,7 +94,7 @@ impl Route {
 
     /// Returns the route of a request that `caller` forwarded. An `origin` of 0 means the caller
     /// itself.
-    pub(crate) fn of_peer(hops: u32, origin: u64, caller: u64) -> Self {
+    pub(crate) fn from_peer(hops: u32, origin: u64, caller: u64) -> Self {
         let origin = match origin {
             0 => caller,
             origin => origin,
@@ -110,12 +110,12 @@ impl Route {
 
 impl RaftNode {
     /// Returns whether this node believes that it is the leader.
-    pub(crate) fn leads(&self) -> bool {
+    pub(crate) fn is_leader(&self) -> bool {
         self.leadership().is_leader()
     }
 
     /// Returns the leader's ID and address, if another node is the leader.
-    pub(crate) fn leader_elsewhere(&self) -> Option<(u64, String)> {
+    pub(crate) fn remote_leader(&self) -> Option<(u64, String)> {
         let leader = self.leadership().leader_id?;
         if leader == self.config.identity.node_id {
             return None;
@@ -123,21 +123,21 @@ impl RaftNode {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let node = metrics.membership_config.membership().get_node(&leader)?;
-        Some((leader, self.roster.way_to(leader, &node.peer_address)))
+        Some((leader, self.registry.dial_address(leader, &node.peer_address)))
     }
 
     /// Retries an operation while no leader accepts it, until `deadline`.
-    pub(crate) async fn until_led<T, F>(
+    pub(crate) async fn retry_until_accepted<T, F>(
         &self,
         deadline: Instant,
-        ask: impl Fn() -> F,
+        attempt: impl Fn() -> F,
     ) -> Result<T, ChangeError>
     where
         F: Future<Output = Result<T, ChangeError>>,
     {
         loop {
-            match ask().await {
-                Err(ChangeError::NotLed(_)) if Instant::now() + RETRY_PAUSE < deadline => {
+            match attempt().await {
+                Err(ChangeError::NotLeader(_)) if Instant::now() + RETRY_DELAY < deadline => {
                     self.pause().await;
                 }
                 result => return result,
@@ -149,21 +149,21 @@ impl RaftNode {
     async fn pause(&self) {
         let mut leadership = self.leadership.clone();
         leadership.mark_unchanged();
-        let _ = tokio::time::timeout(RETRY_PAUSE, leadership.changed()).await;
+        let _ = tokio::time::timeout(RETRY_DELAY, leadership.changed()).await;
     }
 
     /// Waits for a response from `leader`, but only until another node becomes the leader. The
     /// former leader may have died silently, and its successor knows whether it wrote anything.
-    pub(crate) async fn while_it_leads<T>(
+    pub(crate) async fn await_while_leader<T>(
         &self,
         leader: u64,
-        answer: impl Future<Output = Result<T, AskError>>,
+        response: impl Future<Output = Result<T, PeerRpcError>>,
     ) -> Result<T, ChangeError> {
         let mut leadership = self.leadership.clone();
         let other = leadership.wait_for(|known| known.leader_id.is_some_and(|id| id != leader));
         tokio::select! {
             biased;
-            answer = answer => Ok(answer?),
+            response = response => Ok(response?),
             Ok(_) = other => {
                 let reason = format!("node {leader} did not respond and is no longer the leader");
                 Err(ChangeError::Unknown(reason))

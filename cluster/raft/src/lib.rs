@@ -53,15 +53,15 @@ mod handle;
 
 mod membership;
 
-mod roster;
+mod member_registry;
 
-mod standing;
+mod leader_contact;
 
 mod succession;
 
-mod whereabouts;
+mod discovery;
 
-mod twin;
+mod duplicate_node;
 
 mod renewal;
 
@@ -75,7 +75,7 @@ mod divergence;
 
 mod status;
 
-mod ask;
+mod peer_rpc;
 
 mod backup;
 
@@ -89,15 +89,15 @@ mod error;
 #[cfg(test)]
 mod testing;
 
-pub use ask::{NodeStatus, PeerService};
 pub use certificates::{
-    CertificateAuthority, CertificateError, CertificateTerms, PeerName, certified_name,
+    CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
 };
 pub use config::{LogPolicy, PeerSettings, RaftNodeConfig, Timing};
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
 pub use membership::Member;
-pub use network::{AskError, InvalidAddress, PeerAddress, UnknownPeer, look_up_peer};
+pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, resolve_peer};
 pub use node::RaftNode;
+pub use peer_rpc::{NodeStatus, PeerService};
 pub use raftpool_store::{Identity, LatencyHistogram, LogStatus, StateStatus, stored_identity};
 pub use status::{PeerStatus, ProposalCounts, RaftStatus, Role};

@@ -24,18 +24,19 @@ pub struct Member {
     /// this.
     pub lag: Option<u64>,
     /// Milliseconds since the member last responded. Only the leader knows this.
-    pub silent_ms: Option<u64>,
+    pub since_contact_ms: Option<u64>,
 }
 
 /// A learner with more lag is not promoted, because the cluster would have to wait for it.
 const PROMOTE_LAG_MAX: u64 = 1_000;
 /// A member that has not responded for this long is considered unresponsive.
-const SILENT_MAX_MS: u64 = 1_000;
+const UNRESPONSIVE_AFTER_MS: u64 = 1_000;
 
 impl Member {
     /// Returns whether the member has recently responded to the leader.
-    pub fn is_heard(&self) -> bool {
-        self.silent_ms.is_some_and(|silent_ms| silent_ms <= SILENT_MAX_MS)
+    pub fn is_responsive(&self) -> bool {
+        self.since_contact_ms
+            .is_some_and(|since_contact_ms| since_contact_ms <= UNRESPONSIVE_AFTER_MS)
     }
 
     /// Returns whether the member's lag is small enough for promotion.
@@ -101,7 +102,7 @@ impl RaftNode {
     /// Returns the members as the leader sees them, or this node's view if the leader is
     /// unreachable.
     pub async fn members(&self) -> Vec<Member> {
-        let Some((leader, address)) = self.leader_elsewhere() else {
+        let Some((leader, address)) = self.remote_leader() else {
             return self.members_here();
         };
         let (timeout, message) = (self.config.linearize_timeout, peer::StatusRequest {});
@@ -120,17 +121,17 @@ impl RaftNode {
         let own_id = self.config.identity.node_id;
         let member = |(node_id, node): (&u64, &raftpool_store::PoolNode)| {
             let matched = metrics.replication.as_ref().and_then(|all| *all.get(node_id)?);
-            let heard = metrics.heartbeat.as_ref().and_then(|all| *all.get(node_id)?);
+            let last_contact = metrics.heartbeat.as_ref().and_then(|all| *all.get(node_id)?);
             let is_leading_self = *node_id == own_id && metrics.replication.is_some();
             let matched_index = match is_leading_self {
                 true => last,
                 false => matched.map(|matched| matched.index()),
             };
-            let silent_ms = match is_leading_self {
+            let since_contact_ms = match is_leading_self {
                 true => Some(0),
-                false => heard.map(|heard| {
-                    let silent = heard.elapsed();
-                    u64::try_from(silent.as_millis()).unwrap_or(u64::MAX)
+                false => last_contact.map(|last_contact| {
+                    let elapsed = last_contact.elapsed();
+                    u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX)
                 }),
             };
             let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
@@ -142,7 +143,7 @@ impl RaftNode {
                 is_leader: metrics.current_leader == Some(*node_id),
                 matched_index,
                 lag: lag.then(|| next(last).saturating_sub(next(matched_index))),
-                silent_ms,
+                since_contact_ms,
             }
         };
         membership.nodes().map(member).collect()

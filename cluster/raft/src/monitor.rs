@@ -26,10 +26,10 @@ pub(crate) fn spawn(
     let fail_stop = store.fail_stop().clone();
     let interval = Duration::from_millis(config.timing.heartbeat_ms);
     vec![
-        tokio::spawn(beat(raft.clone(), interval)),
-        tokio::spawn(publish(raft.clone(), fail_stop.clone(), leadership)),
+        tokio::spawn(send_heartbeats(raft.clone(), interval)),
+        tokio::spawn(publish_leadership(raft.clone(), fail_stop.clone(), leadership)),
         tokio::spawn(watch_disk(store.log(), fail_stop, config.sync_stall_limit)),
-        tokio::spawn(shorten(raft.clone(), store.log(), config.log_policy)),
+        tokio::spawn(compact_log(raft.clone(), store.log(), config.log_policy)),
     ]
 }
 
@@ -50,19 +50,23 @@ pub(crate) fn leadership_of(metrics: &RaftMetrics<TypeConfig>) -> Leadership {
     Leadership { node_id: metrics.id, term: metrics.current_term, leader_id }
 }
 
-async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender<Leadership>) {
+async fn publish_leadership(
+    raft: Raft,
+    fail_stop: Arc<FailStop>,
+    leadership: watch::Sender<Leadership>,
+) {
     let mut metrics = raft.metrics();
     drop(raft);
     loop {
-        let (present, running) = {
+        let (current, running) = {
             let metrics = metrics.borrow_watched();
             (leadership_of(&metrics), metrics.running_state.clone())
         };
         leadership.send_if_modified(|known| {
-            let changed = *known != present;
+            let changed = *known != current;
             if changed {
-                tracing::info!(term = present.term, leader = present.leader_id, "leadership");
-                *known = present;
+                tracing::info!(term = current.term, leader = current.leader_id, "leadership");
+                *known = current;
             }
             changed
         });
@@ -79,13 +83,13 @@ async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender
 
 /// Triggers a heartbeat every `interval`; see `Timing::response_timeout_ms`. Only a leader sends
 /// heartbeats, even if they are triggered on another node.
-async fn beat(raft: Raft, interval: Duration) {
+async fn send_heartbeats(raft: Raft, interval: Duration) {
     let mut interval = every(interval);
     let metrics = raft.metrics();
     loop {
         interval.tick().await;
-        let leads = metrics.borrow_watched().state == ServerState::Leader;
-        if leads && raft.trigger().heartbeat().await.is_err() {
+        let is_leader = metrics.borrow_watched().state == ServerState::Leader;
+        if is_leader && raft.trigger().heartbeat().await.is_err() {
             return;
         }
     }
@@ -105,10 +109,10 @@ async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
 }
 
 /// Triggers snapshots. After each one, openraft purges the entries that the policy does not retain.
-async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
+async fn compact_log(raft: Raft, log: LogStore, policy: LogPolicy) {
     let mut interval = every(policy.check_interval);
     let mut bytes_before = log.appended_bytes();
-    let mut asked_at = None;
+    let mut requested_index = None;
     loop {
         interval.tick().await;
         let (applied, covered) = {
@@ -121,10 +125,10 @@ async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
         };
         // A requested snapshot is in progress until it covers the entries that were applied at the
         // time.
-        if asked_at.is_some_and(|asked_at| covered < asked_at) {
+        if requested_index.is_some_and(|requested_index| covered < requested_index) {
             continue;
         }
-        asked_at = None;
+        requested_index = None;
         let bytes = log.appended_bytes();
         let is_due = applied - covered.min(applied) >= policy.snapshot_entries
             || bytes - bytes_before >= policy.snapshot_bytes;
@@ -133,7 +137,7 @@ async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
             if raft.trigger().snapshot().await.is_err() {
                 return;
             }
-            (asked_at, bytes_before) = (Some(applied), bytes);
+            (requested_index, bytes_before) = (Some(applied), bytes);
         }
     }
 }

@@ -27,20 +27,20 @@ mod outcome;
 #[cfg(test)]
 mod tests;
 
-pub use channels::AskError;
+pub use channels::PeerRpcError;
 pub(crate) use channels::{Channels, Method, Purpose};
 pub(crate) use client::Network;
 pub(crate) use convert::{checkpoint_messages, checkpoints_of, member_message, member_of};
 pub(crate) use dial::Dialer;
-pub use dial::{InvalidAddress, PeerAddress, UnknownPeer, look_up_peer};
-pub(crate) use envelope::ANYBODY;
+pub use dial::{InvalidAddress, PeerAddress, ResolvePeerError, resolve_peer};
+pub(crate) use envelope::ANY_NODE;
 pub(crate) use listener::{Listener, bind};
 pub(crate) use outcome::outcome_message;
 pub(crate) use peer::peer_client::PeerClient;
 pub(crate) use service::Service;
 
 /// The generated messages and service; see `peer.proto` for each field.
-#[allow(missing_docs, clippy::too_many_lines)]
+#[allow(clippy::too_many_lines)]
 pub(crate) mod peer {
     tonic::include_proto!("raftpool.peer.v1");
 }

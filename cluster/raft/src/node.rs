@@ -20,22 +20,22 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::admission::Admission;
-use crate::ask::PeerService;
 use crate::certificates::CertificateStore;
 use crate::config::{PeerSettings, RaftNodeConfig};
-use crate::divergence::{self, Compared};
+use crate::discovery::{AddressReport, run_discovery};
+use crate::divergence::{self, DivergenceStatus};
 use crate::dry_run::FailedDryRun;
+use crate::duplicate_node::DuplicateDetector;
 use crate::error::RaftNodeError;
+use crate::leader_contact::LeaderContact;
+use crate::member_registry::MemberRegistry;
 use crate::monitor::{self, leadership_of};
 use crate::network::{Channels, Dialer, Listener, Network, bind};
-use crate::renewal::{Renewal, renew_in_time};
-use crate::roster::Roster;
-use crate::standing::Hearing;
+use crate::peer_rpc::PeerService;
+use crate::renewal::{Renewal, run_renewal};
 use crate::status::PeerStatus;
 use crate::succession::watch_leader;
-use crate::twin::Twin;
-use crate::version::finalize_in_time;
-use crate::whereabouts::{Told, keep_in_touch};
+use crate::version::run_auto_finalize;
 
 /// openraft with this crate's type configuration.
 pub(crate) type Raft = openraft::Raft<TypeConfig, StateStore>;
@@ -55,12 +55,12 @@ pub struct RaftNode {
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) certificates: Option<Arc<CertificateStore>>,
     /// The known members and their addresses.
-    pub(crate) roster: Arc<Roster>,
-    pub(crate) hearing: Hearing,
+    pub(crate) registry: Arc<MemberRegistry>,
+    pub(crate) leader_contact: LeaderContact,
     /// Tracks whether another process has this node's identity.
-    pub(crate) twin: Twin,
+    pub(crate) duplicate_detector: DuplicateDetector,
     /// The result of reporting this node's address to the cluster.
-    pub(crate) told: Told,
+    pub(crate) address_report: AddressReport,
     /// The latest certificate renewal error, if any.
     pub(crate) renewal: Renewal,
     pub(crate) failed_dry_run: FailedDryRun,
@@ -71,7 +71,7 @@ pub struct RaftNode {
     /// not.
     admitted: AtomicBool,
     pub(crate) fail_stop: Arc<FailStop>,
-    pub(crate) compared: Arc<Mutex<Compared>>,
+    pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) leadership: watch::Receiver<Leadership>,
     /// Runs proposals, so that they continue even if the proposer stops waiting.
@@ -85,10 +85,10 @@ pub struct RaftNode {
 }
 
 /// The networking resources of a node with peers, prepared before Raft starts.
-struct PeerSide {
+struct PeerSetup {
     certificates: Arc<CertificateStore>,
     channels: Arc<Channels>,
-    roster: Arc<Roster>,
+    registry: Arc<MemberRegistry>,
     listener: (TcpListener, SocketAddr),
     address: String,
 }
@@ -108,17 +108,17 @@ impl RaftNode {
     /// although the cluster has already used the node's ID. The directory is released on failure.
     pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
         let openraft = config.openraft()?;
-        let side = match &config.peers {
-            Some(peers) => Some(PeerSide::prepare(&config, peers).await?),
+        let peer_setup = match &config.peers {
+            Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
             None => None,
         };
         let store = open_store(&config).await?;
         let node_id = config.identity.node_id;
-        let roster = side.as_ref().map(|side| side.roster.clone());
+        let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
         let network = Network {
-            channels: side.as_ref().map(|side| side.channels.clone()),
+            channels: peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone()),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
-            roster: roster.unwrap_or_default(),
+            registry: registry.unwrap_or_default(),
         };
         let (log, state) = (store.log(), store.state());
         let raft = match Raft::new(node_id, openraft, network, log, state).await {
@@ -128,9 +128,9 @@ impl RaftNode {
                 return Err(RaftNodeError::Consensus { reason: fatal.to_string() });
             }
         };
-        let (node, listener) = Self::assemble(config, raft, store, side);
+        let (node, listener) = Self::assemble(config, raft, store, peer_setup);
         let joined = match node.check_own_version() {
-            Ok(()) => node.join_in(listener).await,
+            Ok(()) => node.join(listener).await,
             Err(error) => Err(error),
         };
         if let Err(error) = joined {
@@ -138,13 +138,13 @@ impl RaftNode {
             return Err(error);
         }
         if node.channels.is_some() {
-            let touch = tokio::spawn(keep_in_touch(Arc::downgrade(&node)));
-            let renewal = tokio::spawn(renew_in_time(Arc::downgrade(&node)));
+            let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
+            let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));
             let succession = tokio::spawn(watch_leader(Arc::downgrade(&node)));
-            node.monitors.lock().extend([touch, renewal, succession]);
+            node.monitors.lock().extend([discovery, renewal, succession]);
         }
         if let Some(after) = node.config.finalize_after {
-            let timer = finalize_in_time(Arc::downgrade(&node), after);
+            let timer = run_auto_finalize(Arc::downgrade(&node), after);
             node.monitors.lock().push(tokio::spawn(timer));
         }
         Ok(node)
@@ -154,30 +154,30 @@ impl RaftNode {
         config: RaftNodeConfig,
         raft: Raft,
         store: Store,
-        side: Option<PeerSide>,
+        peer_setup: Option<PeerSetup>,
     ) -> (Arc<Self>, Option<(TcpListener, SocketAddr)>) {
         let leadership = watch::channel(leadership_of(&raft.metrics().borrow_watched()));
         let (mut certificates, mut channels, mut listener) = (None, None, None);
-        let (mut address, compared) = (String::new(), Arc::default());
-        let mut roster = Arc::default();
+        let (mut address, divergence_status) = (String::new(), Arc::default());
+        let mut registry = Arc::default();
         let mut monitors = monitor::spawn(&config, &raft, &store, leadership.0);
-        if let Some(side) = side {
-            monitors.push(tokio::spawn(side.certificates.clone().follow()));
-            let watcher = divergence::Watcher {
+        if let Some(peer_setup) = peer_setup {
+            monitors.push(tokio::spawn(peer_setup.certificates.clone().watch_files()));
+            let watcher = divergence::DivergenceWatcher {
                 node_id: config.identity.node_id,
                 interval: config.digest_interval,
                 data_directory: config.data_directory.clone(),
-                channels: side.channels.clone(),
-                roster: side.roster.clone(),
+                channels: peer_setup.channels.clone(),
+                registry: peer_setup.registry.clone(),
                 raft: raft.clone(),
                 reader: store.reader(),
                 fail_stop: store.fail_stop().clone(),
-                compared: Arc::clone(&compared),
+                divergence_status: Arc::clone(&divergence_status),
             };
             monitors.push(tokio::spawn(watcher.run()));
-            (certificates, channels) = (Some(side.certificates), Some(side.channels));
-            (listener, address) = (Some(side.listener), side.address);
-            roster = side.roster;
+            (certificates, channels) = (Some(peer_setup.certificates), Some(peer_setup.channels));
+            (listener, address) = (Some(peer_setup.listener), peer_setup.address);
+            registry = peer_setup.registry;
         }
         let node = Arc::new(Self {
             reader: store.reader(),
@@ -186,17 +186,17 @@ impl RaftNode {
             changing: tokio::sync::Mutex::default(),
             channels,
             certificates,
-            roster,
-            hearing: Hearing::new(),
-            twin: Twin::default(),
-            told: Told::default(),
+            registry,
+            leader_contact: LeaderContact::new(),
+            duplicate_detector: DuplicateDetector::default(),
+            address_report: AddressReport::default(),
             renewal: Renewal::default(),
             failed_dry_run: FailedDryRun::default(),
             started_at: Instant::now(),
             address,
             admitted: AtomicBool::new(false),
             fail_stop: store.fail_stop().clone(),
-            compared,
+            divergence_status,
             admission: Arc::new(Admission::new(&config)),
             leadership: leadership.1,
             runtime: tokio::runtime::Handle::current(),
@@ -246,7 +246,7 @@ impl RaftNode {
     }
 
     /// Returns the reason why this node has stopped, or `None` if it is running.
-    pub(crate) fn stopped(&self) -> Option<String> {
+    pub(crate) fn stop_reason(&self) -> Option<String> {
         if let Some(reason) = self.fail_stop.reason() {
             return Some(reason.to_owned());
         }
@@ -271,7 +271,7 @@ impl RaftNode {
     /// Waits until there is a leader and this node has applied everything that was committed before
     /// it started. Returns `false` on timeout or if the node has stopped.
     pub async fn wait_until_current(&self, timeout: Duration) -> bool {
-        self.recovered(timeout).await.is_ok() && self.stopped().is_none()
+        self.wait_for_recovery(timeout).await.is_ok() && self.stop_reason().is_none()
     }
 
     pub(crate) fn is_admitted(&self) -> bool {
@@ -295,22 +295,22 @@ impl RaftNode {
         })
     }
 
-    pub(crate) fn failed(&self, reason: String) -> RaftNodeError {
+    pub(crate) fn consensus_error(&self, reason: String) -> RaftNodeError {
         RaftNodeError::Consensus { reason: self.fail_stop.reason().map_or(reason, str::to_owned) }
     }
 
     /// Waits until there is a leader and all previously committed entries are applied locally.
-    pub(crate) async fn recovered(&self, timeout: Duration) -> Result<(), WaitError> {
+    pub(crate) async fn wait_for_recovery(&self, timeout: Duration) -> Result<(), WaitError> {
         let wait = self.raft.wait(Some(timeout));
-        let is_led = |metrics: &RaftMetrics<TypeConfig>| {
+        let has_leader = |metrics: &RaftMetrics<TypeConfig>| {
             metrics.current_leader.is_some() || metrics.running_state.is_err()
         };
-        wait.metrics(is_led, "a leader is elected").await?;
+        wait.metrics(has_leader, "a leader is elected").await?;
         self.raft.wait_for_recovery(Some(timeout)).await.map(drop)
     }
 }
 
-impl PeerSide {
+impl PeerSetup {
     async fn prepare(config: &RaftNodeConfig, peers: &PeerSettings) -> Result<Self, RaftNodeError> {
         let data = &config.data_directory;
         let (identity, clock) = (config.identity, config.certificate_clock.clone());
@@ -327,15 +327,15 @@ impl PeerSide {
             Some(host) => format!("{host}:{}", listener.1.port()),
             None => peers.address.clone(),
         };
-        let roster = Arc::new(Roster::default());
+        let registry = Arc::new(MemberRegistry::default());
         let channels = Channels::new(
             config.identity,
             config.instance,
             certificates.clone(),
-            roster.clone(),
+            registry.clone(),
             dialer,
         );
-        Ok(Self { channels: Arc::new(channels), roster, certificates, listener, address })
+        Ok(Self { channels: Arc::new(channels), registry, certificates, listener, address })
     }
 }
 

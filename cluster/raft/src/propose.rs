@@ -23,7 +23,7 @@ use raftpool_store::Proposal;
 use tokio::time::Instant;
 
 use crate::admission::Permit;
-use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
+use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::network::{PeerClient, outcome_message, peer};
 use crate::node::RaftNode;
 
@@ -35,7 +35,7 @@ const CLOCK_AHEAD_MAX_MS: u64 = 600_000;
 
 /// Log position of a committed command.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct LogPosition {
     index: u64,
     term: u64,
 }
@@ -47,10 +47,10 @@ impl RaftNode {
     ) -> Result<Committed, ProposeError> {
         let result = self.propose_anywhere(command).await;
         let result = result.map_err(|error| match error {
-            ChangeError::NotLed(reason) | ChangeError::Refused(reason) => {
+            ChangeError::NotLeader(reason) | ChangeError::Rejected(reason) => {
                 ProposeError::NotAccepted(reason)
             }
-            ChangeError::Unknown(reason) => match self.stopped() {
+            ChangeError::Unknown(reason) => match self.stop_reason() {
                 Some(reason) => ProposeError::Stopped(reason),
                 None => ProposeError::Unknown(reason),
             },
@@ -66,8 +66,8 @@ impl RaftNode {
         let deadline = Instant::now() + self.config.propose_timeout;
         let route = Route::begin(self.config.identity.node_id);
         let attempt = || self.attempt(&proposal, &permit, deadline, route);
-        let place = self.until_led(deadline, attempt).await?;
-        self.applied_here(place, deadline).await
+        let position = self.retry_until_accepted(deadline, attempt).await?;
+        self.wait_for_outcome(position, deadline).await
     }
 
     /// Handles a command forwarded by a peer. Makes a single attempt, because the peer retries.
@@ -82,7 +82,7 @@ impl RaftNode {
             // Fields unknown to this binary would be lost when the command is written to the log.
             Ok(command) if command.encode_to_vec() == request.command => command,
             _ => {
-                return refused(
+                return rejected(
                     "the leader does not support all fields of the command: upgrade the leader",
                 );
             }
@@ -91,12 +91,13 @@ impl RaftNode {
         self.check_clock(&command)?;
         let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
-        let route = Route::of_peer(request.hops, request.origin, caller);
-        let place = self.attempt(&proposal, &permit, deadline, route).await?;
-        let mut committed = peer::Committed { index: place.index, term: place.term, outcome: None };
+        let route = Route::from_peer(request.hops, request.origin, caller);
+        let position = self.attempt(&proposal, &permit, deadline, route).await?;
+        let mut committed =
+            peer::Committed { index: position.index, term: position.term, outcome: None };
         // Only version 0.1.0 omits the origin.
         if request.origin == 0 {
-            let outcome = self.applied_here(place, deadline).await?.outcome;
+            let outcome = self.wait_for_outcome(position, deadline).await?.outcome;
             let body = proposal.command().body.as_ref();
             committed.outcome = Some(outcome_message(body, &outcome));
         }
@@ -111,8 +112,8 @@ impl RaftNode {
     ) -> Result<Committed, ChangeError> {
         let deadline = Instant::now() + self.config.propose_timeout;
         let permit = self.admit_proposal(&command)?;
-        let place = self.write(&Proposal::new(command), &permit, deadline).await?;
-        self.applied_here(place, deadline).await
+        let position = self.write(&Proposal::new(command), &permit, deadline).await?;
+        self.wait_for_outcome(position, deadline).await
     }
 
     fn admit_proposal(&self, command: &Command) -> Result<Arc<Permit>, ChangeError> {
@@ -126,19 +127,21 @@ impl RaftNode {
         permit: &Arc<Permit>,
         deadline: Instant,
         route: Route,
-    ) -> Result<Place, ChangeError> {
-        if let Some(reason) = self.stopped() {
+    ) -> Result<LogPosition, ChangeError> {
+        if let Some(reason) = self.stop_reason() {
             return Err(ChangeError::Unknown(reason));
         }
-        match self.leader_elsewhere() {
+        match self.remote_leader() {
             None => {
                 self.dry_run(proposal).await?;
                 self.write(proposal, permit, deadline).await
             }
             Some((leader, address)) if route.hops < HOPS_MAX => {
-                self.pass_on(proposal, (leader, &address), deadline, route.next()).await
+                self.forward_proposal(proposal, (leader, &address), deadline, route.next()).await
             }
-            Some((leader, _)) => Err(ChangeError::NotLed(format!("node {leader} is the leader"))),
+            Some((leader, _)) => {
+                Err(ChangeError::NotLeader(format!("node {leader} is the leader")))
+            }
         }
     }
 
@@ -148,7 +151,7 @@ impl RaftNode {
         proposal: &Proposal,
         permit: &Arc<Permit>,
         deadline: Instant,
-    ) -> Result<Place, ChangeError> {
+    ) -> Result<LogPosition, ChangeError> {
         let (raft, proposal, permit) = (self.raft.clone(), proposal.clone(), permit.clone());
         // Use a separate task: the caller may stop waiting, but the proposal stays in memory until
         // it completes and must count as in flight until then.
@@ -159,24 +162,24 @@ impl RaftNode {
         });
         let unknown = |reason: &str| Err(ChangeError::Unknown(reason.to_owned()));
         match tokio::time::timeout_at(deadline, write).await {
-            Ok(Ok(Ok(written))) => Ok(Place {
+            Ok(Ok(Ok(written))) => Ok(LogPosition {
                 index: written.log_id.index(),
                 term: written.log_id.committed_leader_id().term,
             }),
-            Ok(Ok(Err(error))) => Err(ChangeError::of_write(error)),
+            Ok(Ok(Err(error))) => Err(ChangeError::from_write(error)),
             Ok(Err(_)) => unknown("the proposal task ended unexpectedly"),
             Err(_) => unknown("not committed in time"),
         }
     }
 
     /// Forwards a proposal to the leader.
-    async fn pass_on(
+    async fn forward_proposal(
         &self,
         proposal: &Proposal,
         leader: (u64, &str),
         deadline: Instant,
         route: Route,
-    ) -> Result<Place, ChangeError> {
+    ) -> Result<LogPosition, ChangeError> {
         use peer::propose_response::Result as Proposed;
         let timeout = deadline.saturating_duration_since(Instant::now());
         let message = peer::ProposeRequest {
@@ -186,21 +189,21 @@ impl RaftNode {
             timeout_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX),
         };
         let call = self.forward(leader, timeout, message, PeerClient::propose);
-        match self.while_it_leads(leader.0, call).await?.result {
+        match self.await_while_leader(leader.0, call).await?.result {
             Some(Proposed::Committed(peer::Committed { index, term, .. })) => {
-                Ok(Place { index, term })
+                Ok(LogPosition { index, term })
             }
-            Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
-            Some(Proposed::NotAccepted(reason)) => Err(ChangeError::Refused(reason)),
+            Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLeader(reason)),
+            Some(Proposed::NotAccepted(reason)) => Err(ChangeError::Rejected(reason)),
             Some(Proposed::Unknown(reason)) => Err(ChangeError::Unknown(reason)),
             None => Err(ChangeError::Unknown("the response has no result".to_owned())),
         }
     }
 
     /// Waits until this node has applied a committed command, and returns its outcome.
-    async fn applied_here(
+    async fn wait_for_outcome(
         &self,
-        Place { index, term }: Place,
+        LogPosition { index, term }: LogPosition,
         deadline: Instant,
     ) -> Result<Committed, ChangeError> {
         let unknown = |reason: &str| ChangeError::Unknown(format!("entry {index} {reason}"));
@@ -227,7 +230,7 @@ impl RaftNode {
         };
         match command.proposed_at_ms.saturating_sub(clock.now_ms()) {
             0..=CLOCK_AHEAD_MAX_MS => Ok(()),
-            ahead_ms => Err(ChangeError::Refused(format!(
+            ahead_ms => Err(ChangeError::Rejected(format!(
                 "the proposing node's clock is {} s ahead of the leader's: synchronize the clocks",
                 ahead_ms / 1_000
             ))),
@@ -236,22 +239,24 @@ impl RaftNode {
 
     /// Rejects commands that would stop every node when applied, or that exceed the size limit.
     fn check(&self, command: &Command) -> Result<(), ChangeError> {
-        if let Some(reason) = self.stopped() {
+        if let Some(reason) = self.stop_reason() {
             return Err(ChangeError::Unknown(reason));
         }
         if command.format != COMMAND_FORMAT {
             let format = command.format;
-            return refused(format!(
+            return rejected(format!(
                 "unsupported command format {format}: this node uses {COMMAND_FORMAT}"
             ));
         }
         if command.body.is_none() {
-            return refused("the command has no body");
+            return rejected("the command has no body");
         }
         self.check_version(command)?;
         let (bytes, bytes_max) = (command.encoded_len(), self.config.command_bytes_max);
         if bytes > bytes_max {
-            return refused(format!("the command is {bytes} bytes long; the limit is {bytes_max}"));
+            return rejected(format!(
+                "the command is {bytes} bytes long; the limit is {bytes_max}"
+            ));
         }
         Ok(())
     }

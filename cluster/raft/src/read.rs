@@ -16,7 +16,7 @@ impl RaftNode {
     pub(crate) async fn linearize_anywhere(&self) -> Result<u64, ReadError> {
         let timeout = self.config.linearize_timeout;
         let deadline = Instant::now() + timeout;
-        let confirmed = self.until_led(deadline, || self.read_index(deadline));
+        let confirmed = self.retry_until_accepted(deadline, || self.read_index(deadline));
         let reason = match tokio::time::timeout_at(deadline, confirmed).await {
             Ok(Ok(index)) if self.wait_applied(index, deadline).await => return Ok(index),
             Ok(Ok(index)) => format!("entry {index} was not applied on this node in time"),
@@ -38,30 +38,30 @@ impl RaftNode {
             Ok(Err(error)) => error.to_string(),
             Err(_) => "not confirmed by a majority in time".to_owned(),
         };
-        Err(ChangeError::NotLed(reason))
+        Err(ChangeError::NotLeader(reason))
     }
 
     async fn read_index(&self, deadline: Instant) -> Result<u64, ChangeError> {
         use peer::read_index_response::Result as Read;
-        if let Some(reason) = self.stopped() {
+        if let Some(reason) = self.stop_reason() {
             let reason = format!("the node has stopped: {reason}");
-            return Err(ChangeError::Refused(reason));
+            return Err(ChangeError::Rejected(reason));
         }
-        let Some((leader, address)) = self.leader_elsewhere() else {
+        let Some((leader, address)) = self.remote_leader() else {
             return self.read_index_here().await;
         };
         let timeout = deadline.saturating_duration_since(Instant::now());
         let message = peer::ReadIndexRequest {};
         let call = self.forward((leader, &address), timeout, message, PeerClient::read_index);
         // The request has no side effects, so every failure can be retried.
-        let again = |reason| Err(ChangeError::NotLed(reason));
-        match self.while_it_leads(leader, call).await {
-            Ok(answer) => match answer.result {
+        let retry = |reason| Err(ChangeError::NotLeader(reason));
+        match self.await_while_leader(leader, call).await {
+            Ok(response) => match response.result {
                 Some(Read::Index(index)) => Ok(index),
-                Some(Read::Refused(reason)) => again(reason),
-                None => again("the response has no result".to_owned()),
+                Some(Read::Refused(reason)) => retry(reason),
+                None => retry("the response has no result".to_owned()),
             },
-            Err(error) => again(error.into_reason()),
+            Err(error) => retry(error.into_reason()),
         }
     }
 }

@@ -14,7 +14,7 @@ use raftpool_store::PoolNode;
 use rcgen::{KeyPair, PublicKeyData};
 
 use crate::certificates::{AUTHORITY_KEY, CertificateAuthority, CertificateStore};
-use crate::leader::{ChangeError, refused};
+use crate::leader::{ChangeError, rejected};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
 
@@ -22,9 +22,9 @@ use crate::node::RaftNode;
 /// the membership.
 const REVOKING_VERSION: u32 = 3;
 /// Interval between checks of the certificate's age.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum delay after a failed renewal. The delay doubles on each failure.
-const PAUSE_MAX: Duration = Duration::from_secs(600);
+const BACKOFF_MAX: Duration = Duration::from_secs(600);
 /// Timeout of a certificate request to one member.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -36,11 +36,11 @@ pub(crate) struct Renewal {
 
 /// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
 /// stops.
-pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
-    let mut pause = LOOK_INTERVAL;
+pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
+    let mut pause = CHECK_INTERVAL;
     loop {
         tokio::time::sleep(pause).await;
-        let Some(node) = node.upgrade().filter(|node| node.stopped().is_none()) else {
+        let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
             return;
         };
         let problem = match &node.certificates {
@@ -48,8 +48,8 @@ pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
             _ => None,
         };
         pause = match &problem {
-            Some(_) => (pause * 2).min(PAUSE_MAX),
-            None => LOOK_INTERVAL,
+            Some(_) => (pause * 2).min(BACKOFF_MAX),
+            None => CHECK_INTERVAL,
         };
         *node.renewal.problem.lock() = problem;
     }
@@ -75,11 +75,11 @@ impl RaftNode {
         let (own_id, names) = (self.config.identity.node_id, certificates.dns_names());
         let certificate = match self.sign_certificate(own_id, &public_key, names) {
             Ok(certificate) => certificate,
-            Err(reason) => self.ask_for_certificate(public_key, reason).await?,
+            Err(reason) => self.request_certificate(public_key, reason).await?,
         };
-        let kept = certificates.keep(&certificate, &key.serialize_pem());
-        let kept = kept.and_then(|()| certificates.reload());
-        kept.map_err(|error| crate::error::chain(&error))?;
+        let saved = certificates.save_renewed(&certificate, &key.serialize_pem());
+        let saved = saved.and_then(|()| certificates.reload());
+        saved.map_err(|error| crate::error::chain(&error))?;
         if self.is_renewal_due(certificates) {
             return Err("the new certificate is not signed by a CA in `ca.pem`".into());
         }
@@ -88,7 +88,7 @@ impl RaftNode {
     }
 
     /// Requests a certificate from each other member in turn. Most members do not hold the CA.
-    async fn ask_for_certificate(
+    async fn request_certificate(
         &self,
         public_key: Vec<u8>,
         mut problem: String,
@@ -97,15 +97,15 @@ impl RaftNode {
         let request = peer::RenewRequest { public_key: public_key.into() };
         let channels = self.channels().map_err(|error| error.to_string())?;
         for other in self.other_members() {
-            let address = self.roster.way_to(other, "");
-            let asked = channels.call(
+            let address = self.registry.dial_address(other, "");
+            let call = channels.call(
                 (other, &address),
                 Purpose::Service,
                 RENEW_TIMEOUT,
                 request.clone(),
                 PeerClient::renew,
             );
-            match asked.await.map(|answer| answer.result) {
+            match call.await.map(|response| response.result) {
                 Ok(Some(Renewed::Certificate(certificate))) => return Ok(certificate),
                 Ok(Some(Renewed::Refused(reason))) => problem = reason,
                 // The member is outdated or unreachable, but another one may hold the CA.
@@ -125,8 +125,8 @@ impl RaftNode {
     ) -> Result<String, String> {
         let directory = self.config.peers.as_ref().and_then(|peers| {
             let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
-            let beside = has_key.then_some(&peers.certificates);
-            peers.authority.as_ref().or(beside)
+            let fallback = has_key.then_some(&peers.certificates);
+            peers.authority.as_ref().or(fallback)
         });
         let (Some(directory), Some(clock)) = (directory, &self.config.clock) else {
             return Err(
@@ -150,14 +150,14 @@ impl RaftNode {
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {
-            return refused(format!(
+            return rejected(format!(
                 "node {node_id} is not a member: its certificates are already rejected"
             ));
         };
         let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version < REVOKING_VERSION {
-            return refused(format!(
+            return rejected(format!(
                 "this requires command version {REVOKING_VERSION}, but the cluster has finalized \
                  version {}: upgrade every node, then run `raftpool cluster finalize`",
                 finalized.version
@@ -166,9 +166,9 @@ impl RaftNode {
         let certificates_from_ms = match node_id == self.config.identity.node_id {
             true => self.status_message().certificate_from_ms,
             false => {
-                let address = self.roster.way_to(node_id, &node.peer_address);
-                let status = self.ask_node((node_id, &address)).await;
-                let status = status.map_err(|error| ChangeError::Refused(error.to_string()))?;
+                let address = self.registry.dial_address(node_id, &node.peer_address);
+                let status = self.query_status((node_id, &address)).await;
+                let status = status.map_err(|error| ChangeError::Rejected(error.to_string()))?;
                 status.certificate_from_ms
             }
         };

@@ -89,7 +89,7 @@ pub struct RaftStatus {
     /// Highest usable command version as of the applied index, or 0 if the state cannot be read.
     pub finalized_version: u32,
     /// Set if another process has this node's identity, for example after its disk was copied.
-    pub twin: Option<String>,
+    pub duplicate: Option<String>,
     /// Describes the command that this node, as leader, recently rejected because it cannot be
     /// applied.
     pub failed_dry_run: Option<String>,
@@ -129,9 +129,9 @@ impl RaftNode {
 
     /// Returns this node's status. Cheap enough to call on every scrape.
     pub fn status(&self) -> RaftStatus {
-        let stopped = self.stopped();
+        let stopped = self.stop_reason();
         let state = self.reader.status();
-        let compared = self.compared.lock().clone();
+        let compared = self.divergence_status.lock().clone();
         let leadership = self.leadership();
         // Clone the metrics to avoid a deadlock. A borrow holds a read lock, and a waiting writer
         // blocks new readers, so a second borrow in the calls below could wait for Raft while Raft
@@ -168,10 +168,10 @@ impl RaftNode {
             divergence: compared.divergence,
             compared_index: compared.index,
             finalized_version: self.finalized_version().map_or(0, |finalized| finalized.version),
-            twin: self.twin_met(),
+            duplicate: self.duplicate_warning(),
             failed_dry_run: self.failed_dry_run.recent(),
             address_problem: self.address_problem(),
-            round_trips: self.roster.round_trips(),
+            round_trips: self.registry.round_trips(),
             stopped,
         }
     }

@@ -22,7 +22,7 @@ const ROUNDS: usize = 2;
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
     let mut ended_term = 0;
     while let Some(node) = node.upgrade() {
-        let pause = node.look_at_leader(&mut ended_term).await;
+        let pause = node.check_leader(&mut ended_term).await;
         drop(node);
         sleep(pause).await;
     }
@@ -31,30 +31,31 @@ pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
 impl RaftNode {
     /// Starts a succession if the leader has exited, at most once per term. Returns the delay until
     /// the next check.
-    async fn look_at_leader(&self, ended_term: &mut u64) -> Duration {
+    async fn check_leader(&self, ended_term: &mut u64) -> Duration {
         let timing = self.config.timing;
         let heartbeat = Duration::from_millis(timing.heartbeat_ms);
-        let (overdue, silence) = (heartbeat + heartbeat / 4, self.silence());
-        if silence < overdue {
-            return overdue.saturating_sub(silence);
+        let (overdue, since_contact) =
+            (heartbeat + heartbeat / 4, self.time_since_leader_contact());
+        if since_contact < overdue {
+            return overdue.saturating_sub(since_contact);
         }
         let term = self.leadership.borrow().term;
-        if let (Some(channels), Some((leader, address))) = (&self.channels, self.leader_elsewhere())
+        if let (Some(channels), Some((leader, address))) = (&self.channels, self.remote_leader())
             && term > *ended_term
-            && silence < timing.patience()
-            && channels.is_refused_by(&address).await
-            && self.silence() >= silence
+            && since_contact < timing.leader_loss_timeout()
+            && channels.is_connection_refused(&address).await
+            && self.time_since_leader_contact() >= since_contact
         {
             tracing::info!(leader, "connection refused by the leader's address");
             *ended_term = term;
-            self.succeed(leader).await;
+            self.start_succession(leader).await;
         }
         heartbeat
     }
 
     /// Ends the leader's lease and stands for election. Voters take turns in ID order to avoid a
     /// split vote.
-    async fn succeed(&self, leader: u64) {
+    async fn start_succession(&self, leader: u64) {
         let metrics = self.raft.metrics();
         let (vote, voters): (_, Vec<u64>) = {
             let metrics = metrics.borrow_watched();

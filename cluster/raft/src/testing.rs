@@ -17,7 +17,7 @@ pub(crate) fn config(directory: impl Into<PathBuf>, node_id: u64) -> RaftNodeCon
 }
 
 #[track_caller]
-pub(crate) fn assert_says(error: impl ToString, part: &str) {
+pub(crate) fn assert_contains(error: impl ToString, part: &str) {
     let text = error.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }

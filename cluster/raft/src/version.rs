@@ -15,14 +15,14 @@ use raftpool_ledger::version::{FinalizedVersion, check_finalized};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COINS_VERSION, FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
 
-use crate::ask::NodeStatus;
 use crate::error::RaftNodeError;
-use crate::leader::{ChangeError, refused};
+use crate::leader::{ChangeError, rejected};
 use crate::membership::{Change, Member};
 use crate::network::peer;
 use crate::node::RaftNode;
+use crate::peer_rpc::NodeStatus;
 
-pub(crate) use timer::finalize_in_time;
+pub(crate) use timer::run_auto_finalize;
 
 impl RaftNode {
     /// Returns the highest usable command version as of this node's applied index.
@@ -32,16 +32,16 @@ impl RaftNode {
 
     /// Returns the reason why `version` cannot be finalized, if any: this node or another member
     /// does not support it, or a member is unreachable.
-    pub async fn obstacle_to_finalizing(&self, version: u32) -> Option<String> {
+    pub async fn finalization_blocker(&self, version: u32) -> Option<String> {
         let (id, known) = (self.config.identity.node_id, self.config.command_version);
         if version > known {
             return Some(too_old(id, known, version));
         }
-        let survey = self.survey().await;
+        let survey = self.member_statuses().await;
         if survey.is_empty() {
             return Some(format!("node {id} is not a member of a cluster"));
         }
-        obstacle_in(&survey, version)
+        find_blocker(&survey, version)
     }
 
     /// Enables commands up to `version` after every member has confirmed support for it.
@@ -49,8 +49,8 @@ impl RaftNode {
     ///
     /// # Errors
     ///
-    /// Returns [`ChangeError::Refused`] if a member does not support the version or is unreachable.
-    /// Other errors are as for membership changes.
+    /// Returns [`ChangeError::Rejected`] if a member does not support the version or is
+    /// unreachable. Other errors are as for membership changes.
     pub async fn finalize(
         &self,
         version: u32,
@@ -63,8 +63,8 @@ impl RaftNode {
         }
         // Check locally first, because a leader on the first version would not understand the
         // request.
-        if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
-            return refused(obstacle);
+        if let Some(blocker) = self.finalization_blocker(version).await {
+            return rejected(blocker);
         }
         let finalize =
             peer::Finalize { version, author: author.to_owned(), reason: reason.to_owned() };
@@ -72,20 +72,20 @@ impl RaftNode {
     }
 
     /// Finalizes a version on the leader, which blocks membership changes meanwhile.
-    pub(crate) async fn finalize_here(&self, asked: peer::Finalize) -> Result<(), ChangeError> {
-        let version = asked.version;
+    pub(crate) async fn finalize_here(&self, request: peer::Finalize) -> Result<(), ChangeError> {
+        let version = request.version;
         // The term fences the command, because another leader may have a different membership.
         let term = self.leadership.borrow().term;
-        if let Some(obstacle) = self.obstacle_to_finalizing(version).await {
-            return refused(obstacle);
+        if let Some(blocker) = self.finalization_blocker(version).await {
+            return rejected(blocker);
         }
         let now_ms = self.config.clock.as_ref().map_or(0, |clock| clock.now_ms());
-        let finalize = FinalizeVersion { version, reason: asked.reason, term };
-        let command = compose(asked.author, now_ms, Body::FinalizeVersion(finalize));
+        let finalize = FinalizeVersion { version, reason: request.reason, term };
+        let command = compose(request.author, now_ms, Body::FinalizeVersion(finalize));
         let committed = self.propose_as_leader(command).await;
         let committed = committed.map_err(|error| match error {
             // The node is overloaded, so the request can be retried.
-            ChangeError::Refused(reason) => ChangeError::NotLed(reason),
+            ChangeError::Rejected(reason) => ChangeError::NotLeader(reason),
             error => error,
         })?;
         match committed.outcome {
@@ -93,9 +93,9 @@ impl RaftNode {
                 tracing::info!(version, "command version finalized");
                 Ok(())
             }
-            Outcome::Rejected(rejection) => Err(ChangeError::Refused(rejection.to_string())),
+            Outcome::Rejected(rejection) => Err(ChangeError::Rejected(rejection.to_string())),
             other => {
-                Err(ChangeError::Refused(format!("unexpected outcome of finalization: {other:?}")))
+                Err(ChangeError::Rejected(format!("unexpected outcome of finalization: {other:?}")))
             }
         }
     }
@@ -108,7 +108,7 @@ impl RaftNode {
         if matches!(body, Body::FinalizeVersion(_)) {
             let reason = "a version can be finalized only with `raftpool cluster finalize`, which \
                           checks that every member supports it";
-            return refused(reason);
+            return rejected(reason);
         }
         let needed = match command.coin {
             0 => version_needed(body),
@@ -120,26 +120,29 @@ impl RaftNode {
         }
         match self.finalized_version() {
             Ok(finalized) => check_finalized(needed, finalized.version)
-                .or_else(|refusal| refused(refusal.to_string())),
-            Err(error) => refused(error.to_string()),
+                .or_else(|rejection| rejected(rejection.to_string())),
+            Err(error) => rejected(error.to_string()),
         }
     }
 
     /// Rejects a joining node that does not support the finalized version.
-    pub(crate) fn check_newcomer(&self, status: &peer::StatusResponse) -> Result<(), ChangeError> {
+    pub(crate) fn check_joining_version(
+        &self,
+        status: &peer::StatusResponse,
+    ) -> Result<(), ChangeError> {
         let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
-        let known = announced(status.command_version);
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
+        let known = effective_version(status.command_version);
         if known >= finalized.version {
             return Ok(());
         }
-        refused(too_old(status.node_id, known, finalized.version))
+        rejected(too_old(status.node_id, known, finalized.version))
     }
 
     /// Fails if the ledger's finalized version is newer than this binary supports.
     pub(crate) fn check_own_version(&self) -> Result<(), RaftNodeError> {
         let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| self.failed(error.to_string()))?;
+        let finalized = finalized.map_err(|error| self.consensus_error(error.to_string()))?;
         let known = self.config.command_version;
         if finalized.version <= known {
             return Ok(());
@@ -149,7 +152,7 @@ impl RaftNode {
 }
 
 /// Returns the command version that a node supports. Binaries that predate versioning report 0.
-pub(crate) fn announced(command_version: u32) -> u32 {
+pub(crate) fn effective_version(command_version: u32) -> u32 {
     command_version.max(FIRST_COMMAND_VERSION)
 }
 
@@ -160,7 +163,7 @@ fn too_old(node_id: u64, known: u32, wanted: u32) -> String {
     )
 }
 
-fn obstacle_in(survey: &[(Member, Result<NodeStatus, String>)], version: u32) -> Option<String> {
+fn find_blocker(survey: &[(Member, Result<NodeStatus, String>)], version: u32) -> Option<String> {
     survey.iter().find_map(|(member, status)| {
         let id = member.node_id;
         match status {
@@ -187,7 +190,7 @@ mod tests {
             is_leader: node_id == 1,
             matched_index: None,
             lag: None,
-            silent_ms: None,
+            since_contact_ms: None,
         }
     }
 
@@ -206,20 +209,20 @@ mod tests {
     }
 
     #[test]
-    fn every_member_must_know_a_version_learners_too_and_who_does_not_is_named() {
+    fn blocker_names_the_outdated_or_unreachable_member() {
         let survey = |last| vec![(member(1), status(2)), (member(2), status(3)), (member(3), last)];
-        assert_eq!(obstacle_in(&survey(status(2)), 2), None);
-        let old = obstacle_in(&survey(status(1)), 2).unwrap();
+        assert_eq!(find_blocker(&survey(status(2)), 2), None);
+        let old = find_blocker(&survey(status(1)), 2).unwrap();
         assert!(old.contains("node 3 supports command versions up to 1"), "{old}");
-        let silent = obstacle_in(&survey(Err("refused".into())), 2).unwrap();
-        assert!(silent.contains("node 3 is unreachable"), "{silent}");
-        let ahead = obstacle_in(&survey(status(2)), 3).unwrap();
+        let unreachable = find_blocker(&survey(Err("refused".into())), 2).unwrap();
+        assert!(unreachable.contains("node 3 is unreachable"), "{unreachable}");
+        let ahead = find_blocker(&survey(status(2)), 3).unwrap();
         assert!(ahead.contains("node 1 supports command versions up to 2"), "{ahead}");
     }
 
     #[test]
-    fn a_program_that_announces_nothing_knows_the_first_version() {
-        assert_eq!(announced(0), 1);
-        assert_eq!(announced(2), 2);
+    fn missing_version_defaults_to_the_first_version() {
+        assert_eq!(effective_version(0), 1);
+        assert_eq!(effective_version(2), 2);
     }
 }

@@ -14,7 +14,7 @@ use raftpool_ledger::{Clock, Cluster};
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads() {
+async fn cluster_grows_to_three_and_every_node_serves_proposals_and_reads() {
     let nodes = Nodes::form(&[1, 2, 3]).await;
     for (sequence, node) in (1..).zip(nodes.all()) {
         let committed = credit(node, sequence).await.unwrap();
@@ -35,7 +35,7 @@ async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads(
         assert!(members.iter().all(|member| member.lag.is_some()));
         assert_eq!(members.iter().filter(|member| member.is_leader).count(), 1);
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -59,7 +59,7 @@ async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u6
     let mut sequence = first;
     while !stop.load(Ordering::Relaxed) {
         let started = Instant::now();
-        insist(&node, &batch(sequence)).await;
+        propose_with_retry(&node, &batch(sequence)).await;
         gap = gap.max(started.elapsed());
         acknowledged.push(sequence);
         sequence += 1;
@@ -78,15 +78,15 @@ async fn leader_whose_port_refuses_connections_is_replaced_before_its_lease_expi
     let adjust = |config: &mut RaftNodeConfig| config.timing.election_timeout_ms = TIMEOUT_MS;
     let mut nodes = Nodes::form_with(&[1, 2, 3], adjust).await;
     let leader = nodes.leader().await;
-    insist(&nodes.get(leader), &batch(1)).await;
-    nodes.assert_alike().await;
+    propose_with_retry(&nodes.get(leader), &batch(1)).await;
+    nodes.assert_converged().await;
     nodes.stop(leader).await;
-    insist(&nodes.get(leader % 3 + 1), &batch(2)).await;
+    propose_with_retry(&nodes.get(leader % 3 + 1), &batch(2)).await;
     assert_eq!(summary(&nodes.get(leader % 3 + 1)).1, 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
+async fn leader_failover_loses_no_acknowledged_batch() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let leader = nodes.leader().await;
     let stop = Arc::new(AtomicBool::new(false));
@@ -117,12 +117,12 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     println!("leader lost: longest time without an acknowledgement {gaps:?} ms");
     let next = nodes.leader().await;
     assert_ne!(next, leader);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 
     // The old leader restarts and catches up.
     nodes.adjust = default_timing;
     nodes.start(leader).await;
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     assert_eq!(nodes.leader().await, next, "who comes back disturbs nobody");
 }
 
@@ -152,11 +152,11 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     }
     assert!(nodes.get(follower).hand_over().await);
     assert_ne!(nodes.leader().await, follower);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn follower_that_was_away_catches_up_by_the_log() {
+async fn restarted_follower_catches_up_from_the_log() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let away = nodes.follower().await;
     nodes.stop(away).await;
@@ -164,13 +164,13 @@ async fn follower_that_was_away_catches_up_by_the_log() {
     credit_up_to(&leader, 50).await;
     let node = nodes.start(away).await;
     assert!(node.wait_until_current(Duration::from_secs(30)).await);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     assert_eq!(credited(&node, 50), 1);
     assert_eq!(node.status().snapshot_index, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
+async fn new_and_lagging_nodes_catch_up_from_a_snapshot() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], short_log).await;
     let away = nodes.follower().await;
     nodes.stop(away).await;
@@ -195,7 +195,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
 
     let back = nodes.start(away).await;
     wait_credited(&back, 201).await;
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     // Received snapshots are installed and leave no temporary files.
     for id in [4, away] {
         let directory = nodes.directory(id).join("snapshots");
@@ -211,7 +211,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it() {
+async fn nothing_is_acknowledged_until_quorum_returns() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     // Short timeouts apply only after a restart, because forming the cluster must not time out.
     nodes.adjust = |config| {
@@ -225,7 +225,7 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     for id in 1..=3 {
         nodes.start(id).await;
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     let leader = nodes.leader().await;
     let others: Vec<_> = (1..=3).filter(|id| *id != leader).collect();
     for id in &others {
@@ -245,41 +245,41 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
 
     nodes.start(others[0]).await;
     for sequence in 1..=3 {
-        insist(&nodes.get(others[0]), &batch(sequence)).await;
+        propose_with_retry(&nodes.get(others[0]), &batch(sequence)).await;
     }
     wait_linearized(&alone).await;
     assert_eq!(summary(&alone).1, 3);
     nodes.start(others[1]).await;
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
+async fn membership_changes_are_idempotent_and_preserve_quorum() {
     let mut nodes = Nodes::new();
     let one = nodes.start(1).await;
-    found(&one).await;
-    refused(one.remove(1, true).await, "only voter");
-    refused(one.promote(&[2], false).await, "not a member");
+    init_ledger(&one).await;
+    assert_rejected(one.remove(1, true).await, "only voter");
+    assert_rejected(one.promote(&[2], false).await, "not a member");
     nodes.start(2).await;
     nodes.add(&one, 2).await;
     nodes.add(&one, 2).await;
-    refused(one.add_learner(2, "localhost:1").await, "already a member, at");
-    refused(one.add_learner(3, "localhost").await, "expected a host and port");
-    refused(one.add_learner(3, &nodes.address(2)).await, "node 2 already uses address");
-    refused(one.transfer(2).await, "is not a voter");
+    assert_rejected(one.add_learner(2, "localhost:1").await, "already a member, at");
+    assert_rejected(one.add_learner(3, "localhost").await, "expected a host and port");
+    assert_rejected(one.add_learner(3, &nodes.address(2)).await, "node 2 already uses address");
+    assert_rejected(one.transfer(2).await, "is not a voter");
     wait_until("node 2 has caught up", async || {
         let members = one.members().await;
         members.iter().all(|member| member.lag == Some(0))
     })
     .await;
-    refused(one.promote(&[2], false).await, "two voters");
+    assert_rejected(one.promote(&[2], false).await, "two voters");
 
     nodes.start(3).await;
     nodes.add(&one, 3).await;
     nodes.promote(&one, &[2, 3]).await;
     one.promote(&[2, 3], false).await.unwrap();
-    refused(one.remove(2, false).await, "two voters");
-    refused(one.transfer(9).await, "not a member");
+    assert_rejected(one.remove(2, false).await, "two voters");
+    assert_rejected(one.transfer(9).await, "not a member");
 
     // Replace a node by adding one and then removing one. The leader hands over before its removal.
     nodes.start(4).await;
@@ -296,24 +296,26 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     })
     .await;
     credit(&through, 1).await.unwrap();
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 
     // With one voter offline, removing another would leave only one responsive voter.
-    let silent = nodes.follower().await;
-    nodes.stop(silent).await;
+    let offline = nodes.follower().await;
+    nodes.stop(offline).await;
     let through = nodes.get(nodes.leader().await);
     let healthy = nodes.follower().await;
     wait_until("the silence is noticed", async || {
         let members = through.members().await;
-        members.iter().any(|member| member.node_id == silent && member.silent_ms > Some(1_100))
+        members
+            .iter()
+            .any(|member| member.node_id == offline && member.since_contact_ms > Some(1_100))
     })
     .await;
-    refused(through.remove(healthy, true).await, "only 1 respond");
-    through.remove(silent, true).await.unwrap();
+    assert_rejected(through.remove(healthy, true).await, "only 1 respond");
+    through.remove(offline, true).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_that_was_removed_stops_and_says_so() {
+async fn removed_node_stops_with_a_reason() {
     let mut nodes = Nodes::form_with(&[1, 2, 3, 4], |config| {
         config.digest_interval = Duration::from_millis(30);
     })
@@ -332,14 +334,14 @@ async fn node_that_was_removed_stops_and_says_so() {
     let late = nodes.start(absent).await;
     for (id, node) in [(voter, nodes.get(voter)), (absent, late)] {
         let reason = wait_stopped(&node).await;
-        assert_says(reason, &format!("node {id} was removed"));
+        assert_contains(reason, &format!("node {id} was removed"));
     }
     credit(&nodes.get(leader), 1).await.unwrap();
     assert_eq!(nodes.get(leader).status().stopped, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn id_of_a_removed_node_is_never_given_again() {
+async fn id_of_a_removed_node_is_never_reused() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let one = nodes.get(1);
     nodes.start(7).await;
@@ -351,14 +353,14 @@ async fn id_of_a_removed_node_is_never_given_again() {
     std::fs::remove_dir_all(nodes.directory(7)).unwrap();
     nodes.start(7).await;
     let again = nodes.get(2).add_learner(7, &nodes.address(7)).await;
-    refused(again, "never reused");
+    assert_rejected(again, "never reused");
     nodes.start(5).await;
     let smaller = nodes.get(2).add_learner(5, &nodes.address(5)).await;
-    refused(smaller, "use 8");
+    assert_rejected(smaller, "use 8");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
+async fn node_that_lost_its_disk_cannot_rejoin_with_its_old_id() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let lost = [2, 3][usize::from(nodes.leader().await == 2)];
     nodes.stop(lost).await;
@@ -369,7 +371,7 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     assert_eq!(empty.status().last_log_index, None);
     assert!(!empty.status().joined);
     let again = through.add_learner(lost, &nodes.address(lost)).await;
-    refused(again, "lost its data");
+    assert_rejected(again, "lost its data");
     assert_eq!(summary(&through).1, 10);
 
     nodes.stop(lost).await;
@@ -377,31 +379,31 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     nodes.add(&through, 4).await;
     nodes.promote(&through, &[4]).await;
     through.remove(lost, false).await.unwrap();
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 /// A clock fixed at one second after the Unix epoch.
-struct StandingClock;
+struct FixedClock;
 
-impl Clock for StandingClock {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         1_000
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_whose_clock_is_far_ahead_is_told_so_and_does_not_move_the_ledgers_time() {
+async fn proposal_from_a_clock_far_ahead_is_rejected() {
     let nodes = Nodes::form_with(&[1, 2, 3], |config| {
-        config.clock = Some(Arc::new(StandingClock));
+        config.clock = Some(Arc::new(FixedClock));
     })
     .await;
     let node = nodes.get(nodes.follower().await);
     let at = |sequence, proposed_at_ms| Command { proposed_at_ms, ..batch(sequence) };
     node.propose(at(1, 601_000)).await.unwrap();
-    let refused = node.propose(at(2, 601_001)).await.unwrap_err();
+    let error = node.propose(at(2, 601_001)).await.unwrap_err();
     assert!(
-        matches!(&refused, ProposeError::NotAccepted(reason) if reason.contains("600 s ahead")),
-        "{refused}"
+        matches!(&error, ProposeError::NotAccepted(reason) if reason.contains("600 s ahead")),
+        "{error}"
     );
     let time_ms = read(node.as_ref(), |state| LedgerView::new(state).time_ms());
     assert_eq!(time_ms.unwrap(), 601_000);

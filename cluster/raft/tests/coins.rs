@@ -13,8 +13,8 @@ use crate::common::*;
 async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
-    let second = CoinCluster::of(node.clone(), SAMPLE_COIN);
+    init_ledger(&node).await;
+    let second = CoinCluster::wrap(node.clone(), SAMPLE_COIN);
     let add = command(add_coin(sample_coin(), sample_coin_settings()));
     // The same id as `batch(1)`, and a share that is rejected.
     let shares = ["x", "y", ""].map(|miner| sample_share(miner, 10, 1_000_000));
@@ -26,7 +26,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
         let Err(ProposeError::NotAccepted(reason)) = result else {
             panic!("{result:?}");
         };
-        assert_says(reason, "requires command version 9");
+        assert_contains(reason, "requires command version 9");
     }
     node.finalize(COINS_VERSION, "otto", "-").await.unwrap();
     assert_eq!(node.propose(add).await.unwrap().outcome, Outcome::Done);

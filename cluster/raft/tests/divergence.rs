@@ -9,20 +9,20 @@ use crate::common::*;
 use futures_util::future::join_all;
 use raftpool_ledger::StateError;
 use raftpool_ledger::state::Overlay;
-use raftpool_ledger::testing::spoil;
+use raftpool_ledger::testing::corrupt_digest;
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 use raftpool_store::Fault;
 
 /// An index between two checkpoints, after the cluster has formed.
-const SPOILED_INDEX: u64 = 70;
+const CORRUPT_INDEX: u64 = 70;
 
 /// Simulates a single bit flip in memory.
-struct Spoils;
+struct CorruptState;
 
-impl Fault for Spoils {
+impl Fault for CorruptState {
     fn after_apply(&self, index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
-        match index == SPOILED_INDEX {
-            true => spoil(state),
+        match index == CORRUPT_INDEX {
+            true => corrupt_digest(state),
             false => Ok(()),
         }
     }
@@ -30,14 +30,14 @@ impl Fault for Spoils {
 
 type Adjust = fn(&mut RaftNodeConfig);
 
-fn sound(config: &mut RaftNodeConfig) {
+fn healthy(config: &mut RaftNodeConfig) {
     config.digest_interval = Duration::from_millis(30);
 }
 
-fn spoiled<const ID: u64>(config: &mut RaftNodeConfig) {
-    sound(config);
+fn corrupted<const ID: u64>(config: &mut RaftNodeConfig) {
+    healthy(config);
     if config.identity.node_id == ID {
-        config.fault = Some(Arc::new(Spoils));
+        config.fault = Some(Arc::new(CorruptState));
     }
 }
 
@@ -46,7 +46,7 @@ async fn load(node: &RaftNode, sequences: RangeInclusive<u64>) {
     let sequences: Vec<_> = sequences.collect();
     for some in sequences.chunks(10) {
         let commands: Vec<_> = some.iter().map(|sequence| batch(*sequence)).collect();
-        join_all(commands.iter().map(|command| insist(node, command))).await;
+        join_all(commands.iter().map(|command| propose_with_retry(node, command))).await;
     }
 }
 
@@ -55,16 +55,16 @@ async fn wait_compared(node: &RaftNode, index: u64) {
         .await;
 }
 
-fn assert_sound(node: &RaftNode) {
+fn assert_healthy(node: &RaftNode) {
     let status = node.status();
     assert_eq!((status.divergence, status.stopped), (None, None));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
+async fn node_with_a_corrupt_ledger_stops_and_the_others_continue() {
     // Node 1 bootstrapped the cluster and is the leader; node 3 is a follower.
     let cases: [(u64, Adjust, &str); 2] =
-        [(1, spoiled::<1>, "nodes 2 and 3"), (3, spoiled::<3>, "nodes 1 and 2")];
+        [(1, corrupted::<1>, "nodes 2 and 3"), (3, corrupted::<3>, "nodes 1 and 2")];
     for (id, adjust, others) in cases {
         let mut nodes = Nodes::form_with(&[1, 2, 3], adjust).await;
         let wrong = nodes.get(id);
@@ -83,13 +83,13 @@ async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
         load(&through, 151..=300).await;
         for other in [1, 2, 3].iter().filter(|other| **other != id) {
             wait_compared(&nodes.get(*other), 256).await;
-            assert_sound(&nodes.get(*other));
+            assert_healthy(&nodes.get(*other));
         }
 
         // The corruption is on disk, so it survives a restart.
         drop(wrong);
         nodes.stop(id).await;
-        nodes.adjust = sound;
+        nodes.adjust = healthy;
         let again = nodes.start(id).await;
         let reason = wait_stopped(&again).await;
         assert!(reason.contains("has diverged: at index"), "{reason}");
@@ -97,14 +97,14 @@ async fn node_with_a_spoiled_ledger_stops_and_says_so_and_the_others_go_on() {
     }
 }
 
-fn sound_with_a_short_log(config: &mut RaftNodeConfig) {
-    sound(config);
+fn healthy_with_short_log(config: &mut RaftNodeConfig) {
+    healthy(config);
     short_log(config);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
-    let mut nodes = Nodes::form_with(&[1, 2, 3], sound_with_a_short_log).await;
+async fn healthy_nodes_agree_across_load_snapshots_and_restarts() {
+    let mut nodes = Nodes::form_with(&[1, 2, 3], healthy_with_short_log).await;
     let away = nodes.follower().await;
     let through = nodes.get(nodes.leader().await);
     load(&through, 1..=100).await;
@@ -121,7 +121,7 @@ async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
     nodes.start(4).await;
     nodes.add(&through, 4).await;
     // A node that installs a snapshot has no checkpoints for the entries it covers.
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     for id in [away, 4] {
         // Raft reports a snapshot only after the state has been replaced.
         let has_snapshot = async || nodes.get(id).status().snapshot_index > Some(200);
@@ -132,14 +132,14 @@ async fn sound_nodes_agree_under_load_over_snapshots_and_after_restarts() {
         wait_compared(node, 448).await;
     }
     for node in nodes.all() {
-        assert_sound(node);
+        assert_healthy(node);
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_nodes_that_differ_go_on_and_say_so_until_a_third_decides() {
-    let mut nodes = Nodes::form_with(&[1, 2, 3], spoiled::<3>).await;
+async fn two_diverged_nodes_keep_running_until_a_third_breaks_the_tie() {
+    let mut nodes = Nodes::form_with(&[1, 2, 3], corrupted::<3>).await;
     nodes.stop(2).await;
     let (right, wrong) = (nodes.get(1), nodes.get(3));
     load(&right, 1..=150).await;
@@ -160,5 +160,5 @@ async fn two_nodes_that_differ_go_on_and_say_so_until_a_third_decides() {
     assert!(reason.contains("nodes 1 and 2, a majority"), "{reason}");
     wait_until("nothing differs any more", async || right.status().divergence.is_none()).await;
     load(&right, 161..=170).await;
-    assert_sound(&nodes.get(2));
+    assert_healthy(&nodes.get(2));
 }

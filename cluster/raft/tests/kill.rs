@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use crate::common::{credit, credited, found, start, summary};
+use crate::common::{credit, credited, init_ledger, start, summary};
 use futures_util::StreamExt;
 use futures_util::stream;
 use raftpool_ledger::Outcome;
@@ -32,7 +32,7 @@ struct Batches {
 }
 
 impl Batches {
-    fn note(&mut self, line: &str) {
+    fn record_line(&mut self, line: &str) {
         // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
@@ -44,7 +44,7 @@ impl Batches {
         }
     }
 
-    fn open(&self) -> Vec<u64> {
+    fn unacknowledged(&self) -> Vec<u64> {
         self.proposed.difference(&self.acknowledged).copied().collect()
     }
 }
@@ -68,7 +68,7 @@ fn killed_node_credits_every_batch_once() {
     }
     runtime.block_on(async {
         let node = start(directory.path()).await;
-        for sequence in batches.open() {
+        for sequence in batches.unacknowledged() {
             credit(&node, sequence).await.unwrap();
         }
         for sequence in &batches.proposed {
@@ -84,13 +84,13 @@ fn check(node: &RaftNode, round: usize, batches: &Batches) {
     for sequence in &batches.acknowledged {
         assert_eq!(credited(node, *sequence), 1, "round {round}: acknowledged {sequence}");
     }
-    for sequence in batches.open() {
+    for sequence in batches.unacknowledged() {
         assert!(credited(node, sequence) <= 1, "round {round}: open {sequence}");
     }
 }
 
 fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches) {
-    let again: Vec<_> = batches.open().iter().map(u64::to_string).collect();
+    let again: Vec<_> = batches.unacknowledged().iter().map(u64::to_string).collect();
     let next = batches.proposed.last().map_or(1, |last| last + 1);
     let mut child = Command::new(std::env::current_exe().unwrap())
         .args([
@@ -111,7 +111,7 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     let mut is_started = false;
     loop {
         let line = output.next().expect("the child goes on until it is killed").unwrap();
-        batches.note(&line);
+        batches.record_line(&line);
         wanted -= i32::from(line.starts_with("acknowledged"));
         is_started |= line.starts_with("starting");
         if is_started && wanted <= 0 {
@@ -124,7 +124,7 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     child.kill().unwrap();
     child.wait().unwrap();
     // Lines that are still in the pipe count too.
-    output.map_while(Result::ok).for_each(|line| batches.note(&line));
+    output.map_while(Result::ok).for_each(|line| batches.record_line(&line));
 }
 
 /// The child process that the test above starts and kills. Does nothing when run on its own.
@@ -139,32 +139,32 @@ fn child_proposes_until_it_is_killed() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     // End the line that the test harness started.
     println!();
-    runtime.block_on(propose_for_ever(Path::new(&directory), again, next));
+    runtime.block_on(propose_forever(Path::new(&directory), again, next));
 }
 
-fn tell(kind: &str, sequence: u64) {
+fn report(kind: &str, sequence: u64) {
     let mut output = std::io::stdout().lock();
     output.write_all(format!("{kind} {sequence}.\n").as_bytes()).unwrap();
     output.flush().unwrap();
 }
 
-async fn propose_for_ever(directory: &Path, again: Vec<u64>, next: u64) {
-    tell("starting", 0);
+async fn propose_forever(directory: &Path, again: Vec<u64>, next: u64) {
+    report("starting", 0);
     let node: Arc<RaftNode> = start(directory).await;
-    let founded = read(&*node, |state| LedgerView::new(state).settings()).unwrap();
-    if founded.is_none() {
-        found(&node).await;
+    let settings = read(&*node, |state| LedgerView::new(state).settings()).unwrap();
+    if settings.is_none() {
+        init_ledger(&node).await;
     }
     let sequences = stream::iter(again.into_iter().chain(next..));
     sequences
         .for_each_concurrent(CONCURRENCY, |sequence| {
             let node = node.clone();
             async move {
-                tell("proposing", sequence);
+                report("proposing", sequence);
                 let outcome = credit(&node, sequence).await.unwrap().outcome;
                 match outcome {
                     Outcome::SharesCredited { credited: 1, .. } | Outcome::AlreadyCredited => {
-                        tell("acknowledged", sequence);
+                        report("acknowledged", sequence);
                     }
                     other => panic!("batch {sequence}: {other:?}"),
                 }

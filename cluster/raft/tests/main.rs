@@ -6,10 +6,10 @@
 mod cluster;
 mod coins;
 mod common;
+mod discovery;
 mod divergence;
 mod joining;
 mod kill;
 mod node;
 mod outcomes;
 mod versions;
-mod whereabouts;

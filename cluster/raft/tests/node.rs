@@ -19,7 +19,7 @@ use raftpool_store::Fault;
 const DEADLINE: Duration = Duration::from_secs(30);
 
 /// Applies the standalone deadline, which is shorter than a cluster's.
-async fn in_time<T>(wait: impl Future<Output = T>) -> T {
+async fn with_deadline<T>(wait: impl Future<Output = T>) -> T {
     tokio::time::timeout(DEADLINE, wait).await.unwrap()
 }
 
@@ -28,7 +28,7 @@ async fn proposed_command_is_applied_and_read_back() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     assert!(node.leadership().is_leader());
-    found(&node).await;
+    init_ledger(&node).await;
     let committed = credit(&node, 1).await.unwrap();
     assert_one_credited(&committed);
     assert_eq!(committed.term, node.leadership().term);
@@ -48,16 +48,16 @@ async fn proposed_command_is_applied_and_read_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
+async fn restarted_node_keeps_its_ledger_and_detects_duplicate_batches() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 20).await;
     let (before, term) = (summary(&node), node.leadership().term);
     node.shutdown().await;
     assert_eq!(node.status().role, Role::Stopped);
-    let refused = credit(&node, 21).await.unwrap_err();
-    assert!(matches!(refused, ProposeError::Stopped(_)), "{refused}");
+    let error = credit(&node, 21).await.unwrap_err();
+    assert!(matches!(error, ProposeError::Stopped(_)), "{error}");
     assert!(node.linearize().await.is_err());
 
     // The directory must be released even though the old handle still exists.
@@ -74,7 +74,7 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
 async fn state_that_was_lost_is_replayed_from_the_log() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 20).await;
     let before = summary(&node);
     node.shutdown().await;
@@ -86,10 +86,10 @@ async fn state_that_was_lost_is_replayed_from_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn watcher_is_told_the_present_and_then_what_is_applied() {
+async fn watcher_receives_current_state_then_applied_indexes() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     let mut events = node.watch();
     let first = events.next().await.unwrap();
     assert!(matches!(first, ClusterEvent::Leadership(leadership) if leadership.is_leader()));
@@ -123,37 +123,37 @@ async fn command_no_node_could_apply_is_not_accepted() {
     let good = command(change_settings(sample_settings()));
     let too_large = Command { author: "x".repeat(2_000), ..good.clone() };
     for bad in [Command { format: 77, ..good.clone() }, Command { body: None, ..good }, too_large] {
-        let refused = node.propose(bad).await.unwrap_err();
-        assert!(matches!(refused, ProposeError::NotAccepted(_)), "{refused}");
+        let error = node.propose(bad).await.unwrap_err();
+        assert!(matches!(error, ProposeError::NotAccepted(_)), "{error}");
     }
-    found(&node).await;
+    init_ledger(&node).await;
     assert!(fatal.lock().unwrap().is_empty());
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn directory_of_another_node_or_in_use_is_refused() {
+async fn directory_of_another_node_or_in_use_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    let refused = RaftNode::start(config(directory.path()).0).await.err().unwrap();
-    assert!(matches!(refused, RaftNodeError::Store(_)), "{refused}");
+    let error = RaftNode::start(config(directory.path()).0).await.err().unwrap();
+    assert!(matches!(error, RaftNodeError::Store(_)), "{error}");
     node.shutdown().await;
     let mut other = config(directory.path()).0;
     other.identity.node_id = 2;
-    let refused = RaftNode::start(other).await.err().unwrap();
-    assert_says(std::error::Error::source(&refused).unwrap(), "node 1");
+    let error = RaftNode::start(other).await.err().unwrap();
+    assert_contains(std::error::Error::source(&error).unwrap(), "node 1");
     start(directory.path()).await.shutdown().await;
 }
 
 /// A disk that fails or hangs on demand.
 #[derive(Default)]
-struct Disk {
+struct FaultyDisk {
     fails: AtomicBool,
     hangs: AtomicBool,
     state_fails: AtomicBool,
 }
 
-impl Fault for Disk {
+impl Fault for FaultyDisk {
     fn before_log_sync(&self) -> io::Result<()> {
         while self.hangs.load(Ordering::SeqCst) {
             std::thread::yield_now();
@@ -173,15 +173,16 @@ impl Fault for Disk {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn node_with_a_failed_disk_has_stopped_and_says_so() {
-    let switches: [fn(&Disk) -> &AtomicBool; 2] = [|disk| &disk.fails, |disk| &disk.state_fails];
+async fn disk_failure_stops_the_node_with_a_reason() {
+    let switches: [fn(&FaultyDisk) -> &AtomicBool; 2] =
+        [|disk| &disk.fails, |disk| &disk.state_fails];
     for fails in switches {
         let directory = tempfile::tempdir().unwrap();
         let (mut config, fatal) = config(directory.path());
-        let disk = Arc::new(Disk::default());
+        let disk = Arc::new(FaultyDisk::default());
         config.fault = Some(disk.clone());
         let node = RaftNode::start(config).await.unwrap();
-        found(&node).await;
+        init_ledger(&node).await;
         credit(&node, 1).await.unwrap();
         fails(&disk).store(true, Ordering::SeqCst);
         let during = credit(&node, 2).await.unwrap_err();
@@ -206,12 +207,12 @@ async fn node_with_a_failed_disk_has_stopped_and_says_so() {
 }
 
 /// Starts a node with a short proposal timeout, and makes its disk hang.
-async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, Arc<Disk>) {
+async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, Arc<FaultyDisk>) {
     // The first proposal must not time out, so it is made before the timeout is shortened.
     let node = start(&config.data_directory).await;
-    found(&node).await;
+    init_ledger(&node).await;
     node.shutdown().await;
-    let disk = Arc::new(Disk::default());
+    let disk = Arc::new(FaultyDisk::default());
     config.fault = Some(disk.clone());
     config.propose_timeout = Duration::from_secs(1);
     let node = RaftNode::start(config).await.unwrap();
@@ -219,10 +220,10 @@ async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, 
     (node, disk)
 }
 
-async fn release_disk_and_shut_down(node: &RaftNode, disk: &Disk) {
+async fn release_disk_and_shut_down(node: &RaftNode, disk: &FaultyDisk) {
     disk.hangs.store(false, Ordering::SeqCst);
     let is_idle = async || node.status().in_flight == 0;
-    in_time(wait_until("none is in flight", is_idle)).await;
+    with_deadline(wait_until("none is in flight", is_idle)).await;
     node.shutdown().await;
 }
 
@@ -253,15 +254,15 @@ async fn hanging_disk_stops_the_node() {
     config.sync_stall_limit = Duration::from_secs(3);
     let (node, disk) = start_with_hanging_disk(config).await;
     credit(&node, 1).await.unwrap_err();
-    in_time(wait_stopped(&node)).await;
+    with_deadline(wait_stopped(&node)).await;
     let is_reported = async || !fatal.lock().unwrap().is_empty();
-    in_time(wait_until("the failure is reported", is_reported)).await;
+    with_deadline(wait_until("the failure is reported", is_reported)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk is stalled"));
     release_disk_and_shut_down(&node, &disk).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
+async fn log_stays_bounded_and_purging_loses_no_state() {
     let directory = tempfile::tempdir().unwrap();
     let (mut config, _) = config(directory.path());
     config.log_policy = LogPolicy {
@@ -271,10 +272,10 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
         check_interval: Duration::from_millis(5),
     };
     let node = RaftNode::start(config.clone()).await.unwrap();
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 400).await;
-    in_time(wait_purged(&node, 250)).await;
-    in_time(wait_until("the log is short", async || node.status().log.entries < 150)).await;
+    with_deadline(wait_purged(&node, 250)).await;
+    with_deadline(wait_until("the log is short", async || node.status().log.entries < 150)).await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
@@ -285,14 +286,14 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proposals_side_by_side_share_their_syncs() {
+async fn concurrent_proposals_share_syncs() {
     let directory = tempfile::tempdir().unwrap();
     let (mut config, _) = config(directory.path());
-    let disk = Arc::new(Disk::default());
+    let disk = Arc::new(FaultyDisk::default());
     config.fault = Some(disk.clone());
     config.propose_timeout = DEADLINE;
     let node = RaftNode::start(config).await.unwrap();
-    found(&node).await;
+    init_ledger(&node).await;
     let before = node.status().log.sync.count;
     // Delay the first sync. Otherwise a fast disk could sync each proposal separately.
     disk.hangs.store(true, Ordering::SeqCst);
@@ -312,13 +313,13 @@ async fn proposals_side_by_side_share_their_syncs() {
 
 /// Not a `tokio::test`, because the deadlock under test would block the runtime's threads forever.
 #[test]
-fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
+fn polling_status_does_not_block_proposals() {
     let directory = tempfile::tempdir().unwrap();
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let node = runtime.block_on(async {
         let node = start(directory.path()).await;
-        found(&node).await;
+        init_ledger(&node).await;
         node
     });
     let is_over = Arc::new(AtomicBool::new(false));

@@ -13,38 +13,38 @@ use raftpool_ledger::{Cluster, Outcome, Rejection};
 use raftpool_store::Fault;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_node_is_told_which_shares_and_which_commands_the_books_refuse() {
+async fn every_node_reports_rejected_shares_and_commands() {
     let nodes = Nodes::form(&[1, 2, 3]).await;
     for (sequence, node) in (1..).zip(nodes.all()) {
         let shares = ["one", "", "two"].map(|miner| sample_share(miner, 10, 1_000_000));
         let batch = command(credit_shares(sequence, shares.into()));
-        let booked = node.propose(batch.clone()).await.unwrap().outcome;
+        let outcome = node.propose(batch.clone()).await.unwrap().outcome;
         let again = node.propose(batch).await.unwrap().outcome;
-        assert_eq!(again, booked, "what came of it the first time");
-        let Outcome::SharesCredited { credited, refused } = booked else {
-            panic!("{booked:?}");
+        assert_eq!(again, outcome, "what came of it the first time");
+        let Outcome::SharesCredited { credited, rejected } = outcome else {
+            panic!("{outcome:?}");
         };
-        assert_eq!((credited, refused.len()), (2, 1));
-        let (position, reason) = &refused[0];
+        assert_eq!((credited, rejected.len()), (2, 1));
+        let (position, reason) = &rejected[0];
         assert_eq!(*position, 1);
         assert_eq!(reason.to_string(), "miner: must not be empty");
 
         let revoke = command(revoke_token("one", "unknown"));
-        let refused = node.propose(revoke).await.unwrap().outcome;
-        let is_known = matches!(refused, Outcome::Rejected(Rejection::UnknownToken(_)));
-        assert!(is_known, "{refused:?}");
+        let rejected = node.propose(revoke).await.unwrap().outcome;
+        let is_known = matches!(rejected, Outcome::Rejected(Rejection::UnknownToken(_)));
+        assert!(is_known, "{rejected:?}");
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 /// Whether node 2's state writes are paused.
-static IS_HELD: AtomicBool = AtomicBool::new(false);
+static IS_PAUSED: AtomicBool = AtomicBool::new(false);
 
-struct Held;
+struct PauseStateWrites;
 
-impl Fault for Held {
+impl Fault for PauseStateWrites {
     fn before_state_write(&self) -> io::Result<()> {
-        while IS_HELD.load(Ordering::SeqCst) {
+        while IS_PAUSED.load(Ordering::SeqCst) {
             std::thread::sleep(Duration::from_millis(2));
         }
         Ok(())
@@ -52,10 +52,10 @@ impl Fault for Held {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next() {
+async fn committed_proposal_completes_when_applied_under_the_next_leader() {
     let nodes = Nodes::form_with(&[1, 2, 3], |config| {
         if config.identity.node_id == 2 {
-            config.fault = Some(Arc::new(Held));
+            config.fault = Some(Arc::new(PauseStateWrites));
         }
     })
     .await;
@@ -63,7 +63,7 @@ async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next
     first.transfer(1).await.unwrap();
     assert_eq!(nodes.leader().await, 1);
     let term = first.leadership().term;
-    IS_HELD.store(true, Ordering::SeqCst);
+    IS_PAUSED.store(true, Ordering::SeqCst);
     let proposed = tokio::spawn({
         let proposer = proposer.clone();
         async move { proposer.propose(batch(7)).await }
@@ -78,10 +78,10 @@ async fn what_one_leader_committed_is_answered_when_it_is_applied_under_the_next
     assert_eq!(nodes.leader().await, 3);
     assert!(!proposed.is_finished());
     assert_eq!(credited(&proposer, 7), 0);
-    IS_HELD.store(false, Ordering::SeqCst);
+    IS_PAUSED.store(false, Ordering::SeqCst);
     let committed = proposed.await.unwrap().unwrap();
     assert_eq!(committed.term, term);
     assert_one_credited(&committed);
     assert_eq!(credited(&proposer, 7), 1);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }

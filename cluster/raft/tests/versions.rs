@@ -20,15 +20,15 @@ fn late_nodes_are_old(config: &mut RaftNodeConfig) {
     }
 }
 
-fn in_time(config: &mut RaftNodeConfig) {
+fn auto_finalize(config: &mut RaftNodeConfig) {
     // After all nodes restart, only the election timer can produce a leader.
     default_timing(config);
     config.finalize_after = Some(Duration::from_millis(400));
 }
 
-fn late_nodes_are_old_and_in_time(config: &mut RaftNodeConfig) {
+fn late_nodes_are_old_with_auto_finalize(config: &mut RaftNodeConfig) {
     late_nodes_are_old(config);
-    in_time(config);
+    auto_finalize(config);
 }
 
 async fn finalize(node: &RaftNode) -> Result<(), ChangeError> {
@@ -45,45 +45,45 @@ fn finalized(node: &RaftNode) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_version_is_finalized_only_when_every_member_answers_that_it_knows_it() {
+async fn version_is_finalized_only_when_every_member_supports_it() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], late_nodes_are_old).await;
     for node in nodes.all() {
-        refused(finalize(node).await, THREE_IS_OLD);
+        assert_rejected(finalize(node).await, THREE_IS_OLD);
     }
     let one = nodes.get(1);
     let unknown = one.finalize(COMMAND_VERSION + 1, "otto", "-").await;
-    refused(unknown, &format!("node 1 supports command versions up to {COMMAND_VERSION}"));
+    assert_rejected(unknown, &format!("node 1 supports command versions up to {COMMAND_VERSION}"));
 
     nodes.stop(3).await;
-    refused(finalize(&nodes.get(1)).await, "node 3 is unreachable");
+    assert_rejected(finalize(&nodes.get(1)).await, "node 3 is unreachable");
     assert_eq!(finalized(&nodes.get(1)), FIRST_COMMAND_VERSION);
 
     nodes.adjust = |_| {};
     nodes.start(3).await;
     let follower = nodes.get(nodes.follower().await);
     finalize(&follower).await.unwrap();
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     for node in nodes.all() {
         assert_eq!(finalized(node), COMMAND_VERSION);
-        let told = node.finalized_version().unwrap();
-        assert_eq!((told.author.as_str(), told.reason.as_str()), ("otto", "all are upgraded"));
+        let record = node.finalized_version().unwrap();
+        assert_eq!((record.author.as_str(), record.reason.as_str()), ("otto", "all are upgraded"));
         // Finalizing again succeeds and keeps the original record.
         finalize(node).await.unwrap();
-        assert_eq!(node.finalized_version().unwrap(), told);
+        assert_eq!(node.finalized_version().unwrap(), record);
     }
     credit(&follower, 1).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
+async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     let mut nodes = Nodes::form(&[1]).await;
     let one = nodes.get(1);
     nodes.adjust = late_nodes_are_old;
     nodes.start(3).await;
     nodes.add(&one, 3).await;
-    refused(finalize(&one).await, THREE_IS_OLD);
+    assert_rejected(finalize(&one).await, THREE_IS_OLD);
     // Let the learner catch up, or it would have to be added again.
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     nodes.stop(3).await;
     nodes.adjust = |_| {};
     nodes.start(3).await;
@@ -92,7 +92,7 @@ async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
     nodes.adjust = late_nodes_are_old;
     nodes.start(4).await;
     let added = one.add_learner(4, &nodes.address(4)).await;
-    refused(added, "node 4 supports command versions up to 1");
+    assert_rejected(added, "node 4 supports command versions up to 1");
     nodes.stop(4).await;
     wait_until("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION).await;
     nodes.stop(3).await;
@@ -108,7 +108,7 @@ async fn a_learner_counts_and_an_older_program_neither_joins_nor_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_finalizes_a_version_without_asking() {
+async fn finalize_command_cannot_be_proposed_directly() {
     let nodes = Nodes::form(&[1]).await;
     let one = nodes.get(1);
     for version in [FIRST_COMMAND_VERSION, COMMAND_VERSION] {
@@ -129,10 +129,10 @@ async fn nobody_finalizes_a_version_without_asking() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leader_finalizes_by_itself_what_every_member_has_known_long_enough() {
+async fn leader_finalizes_automatically_once_all_members_are_upgraded() {
     // Start without the timer, or node 1 could finalize before the old node is a member.
     let mut nodes = Nodes::form_with(&[1, 2, 3], late_nodes_are_old).await;
-    nodes.adjust = late_nodes_are_old_and_in_time;
+    nodes.adjust = late_nodes_are_old_with_auto_finalize;
     for id in 1..=3 {
         nodes.stop(id).await;
     }
@@ -145,17 +145,17 @@ async fn the_leader_finalizes_by_itself_what_every_member_has_known_long_enough(
     let mut sequence = 0;
     while before.elapsed() < Duration::from_millis(1_200) {
         sequence += 1;
-        insist(&nodes.get(1), &batch(sequence)).await;
+        propose_with_retry(&nodes.get(1), &batch(sequence)).await;
         assert_eq!(finalized(&nodes.get(1)), FIRST_COMMAND_VERSION);
     }
     nodes.stop(3).await;
-    nodes.adjust = in_time;
+    nodes.adjust = auto_finalize;
     nodes.start(3).await;
     wait_until("it is finalized", async || {
         nodes.all().all(|node| finalized(node) == COMMAND_VERSION)
     })
     .await;
-    let told = nodes.get(2).finalized_version().unwrap();
-    assert!(told.author.starts_with("node "), "{told:?}");
-    nodes.assert_alike().await;
+    let record = nodes.get(2).finalized_version().unwrap();
+    assert!(record.author.starts_with("node "), "{record:?}");
+    nodes.assert_converged().await;
 }

@@ -32,7 +32,7 @@ use raftpool_store::{
 };
 
 /// Number of miners in the large block.
-const CROWD: u64 = 100_000;
+const LARGE_BLOCK_MINERS: u64 = 100_000;
 /// Number of miners in the million-share benchmark.
 const MINERS: u64 = 1_000;
 /// Time between pool blocks, for a tenth of a network with 5-second blocks.
@@ -40,16 +40,16 @@ const BLOCK_MS: u64 = 50_000;
 const NETWORK: u64 = 1_000_000_000;
 
 /// Duration and size of a simulated pool.
-struct Hours {
+struct Workload {
     hours: u64,
     miners: u64,
     workers_each: u64,
 }
 
-const SIX_HOURS: Hours = Hours { hours: 6, miners: 1_000, workers_each: 1 };
-const DAY: Hours = Hours { hours: 24, miners: 2_000, workers_each: 5 };
+const SIX_HOURS: Workload = Workload { hours: 6, miners: 1_000, workers_each: 1 };
+const DAY: Workload = Workload { hours: 24, miners: 2_000, workers_each: 5 };
 
-struct Books {
+struct BenchLedger {
     store: Store,
     state: StateStore,
     index: u64,
@@ -57,21 +57,21 @@ struct Books {
     log_bytes: u64,
 }
 
-impl Books {
+impl BenchLedger {
     async fn open(directory: &Path) -> Self {
         let identity = Identity { cluster_id: [0xb0; 16], node_id: 1 };
         let on_fatal = Arc::new(|reason: &str| panic!("the store stopped: {reason}"));
         let options = StoreOptions::new(directory, identity, on_fatal);
         let store = Store::open(&options).unwrap();
-        let mut books =
+        let mut ledger =
             Self { state: store.state(), store, index: 0, now_ms: 1_700_000_000_000, log_bytes: 0 };
         let blank = Entry { log_id: log_id(0), payload: EntryPayload::Blank };
         let first = stream::iter([Ok((blank, None))]);
-        books.state.apply(first).await.unwrap();
-        books
+        ledger.state.apply(first).await.unwrap();
+        ledger
             .apply(vec![change_settings(Settings { pps_offered: true, ..sample_settings() })])
             .await;
-        books
+        ledger
     }
 
     /// Applies commands as one chunk and returns the elapsed time.
@@ -92,12 +92,12 @@ impl Books {
         begin.elapsed()
     }
 
-    fn view<T>(&self, look: impl FnOnce(&LedgerView<'_>) -> T) -> T {
-        let mut look = Some(look);
+    fn view<T>(&self, query: impl FnOnce(&LedgerView<'_>) -> T) -> T {
+        let mut query = Some(query);
         let mut found = None;
         let reader = self.store.reader();
         let read = reader.read(&mut |state| {
-            found = look.take().map(|look| look(&LedgerView::new(state)));
+            found = query.take().map(|query| query(&LedgerView::new(state)));
             Ok(())
         });
         read.unwrap();
@@ -126,38 +126,42 @@ fn median(mut times: Vec<Duration>) -> (Duration, Duration, usize) {
 
 fn main() {
     TypeConfig::run(async {
-        crowd().await;
-        million().await;
+        large_block().await;
+        million_shares().await;
         let is_day = std::env::var_os("RAFTPOOL_BENCH_DAY").is_some();
         hours(if is_day { DAY } else { SIX_HOURS }).await;
     });
 }
 
 /// Times each command for a block with 100,000 miners.
-async fn crowd() {
+async fn large_block() {
     let directory = tempfile::tempdir().unwrap();
-    let mut books = Books::open(directory.path()).await;
-    for batch in 0..CROWD / 10_000 {
-        let share =
-            |position| sample_share(&address(batch * 10_000 + position), 1_000, 1_000 * CROWD);
+    let mut ledger = BenchLedger::open(directory.path()).await;
+    for batch in 0..LARGE_BLOCK_MINERS / 10_000 {
+        let share = |position| {
+            sample_share(&address(batch * 10_000 + position), 1_000, 1_000 * LARGE_BLOCK_MINERS)
+        };
         let shares = (0..10_000).map(share).collect();
-        books.apply(vec![credit_shares(batch + 1, shares)]).await;
+        ledger.apply(vec![credit_shares(batch + 1, shares)]).await;
     }
     let mut plain = Vec::new();
     let (mut found, mut settled, mut parts) = (Vec::new(), Vec::new(), Vec::new());
     for number in 1..=3 {
         let sequence = 100 + number;
-        let shares = (0..100).map(|miner| sample_share(&address(miner), 1, 1_000 * CROWD));
-        plain.push(books.apply(vec![credit_shares(sequence, shares.collect())]).await);
-        let share = sample_share(&address(0), 1_000, 1_000 * CROWD);
-        found.push(books.apply(vec![record_block(hash(number), number, share)]).await);
+        let shares =
+            (0..100).map(|miner| sample_share(&address(miner), 1, 1_000 * LARGE_BLOCK_MINERS));
+        plain.push(ledger.apply(vec![credit_shares(sequence, shares.collect())]).await);
+        let share = sample_share(&address(0), 1_000, 1_000 * LARGE_BLOCK_MINERS);
+        found.push(ledger.apply(vec![record_block(hash(number), number, share)]).await);
         let amount = 123_456_789;
-        settled.push(books.apply(vec![settle_block(hash(number), amount, number)]).await);
-        while !books.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
-            parts.push(books.apply(vec![distribute_block(hash(number))]).await);
+        settled.push(ledger.apply(vec![settle_block(hash(number), amount, number)]).await);
+        while !ledger.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
+            parts.push(ledger.apply(vec![distribute_block(hash(number))]).await);
         }
     }
-    println!("a block of {CROWD} miners in the window, on RocksDB (median, longest, how many):");
+    println!(
+        "a block of {LARGE_BLOCK_MINERS} miners in the window, on RocksDB (median, longest, how many):"
+    );
     for (name, times) in [
         ("a batch of 100 shares beside it", plain),
         ("the block is found", found),
@@ -170,11 +174,11 @@ async fn crowd() {
 }
 
 /// Credits a million PPLNS shares from 1,000 miners.
-async fn million() {
+async fn million_shares() {
     let directory = tempfile::tempdir().unwrap();
-    let mut books = Books::open(directory.path()).await;
+    let mut ledger = BenchLedger::open(directory.path()).await;
     let begin = Instant::now();
-    let before = books.log_bytes;
+    let before = ledger.log_bytes;
     for chunk in 0..200_u64 {
         let batch = |batch: u64| {
             let sequence = chunk * 50 + batch + 1;
@@ -184,11 +188,11 @@ async fn million() {
             };
             credit_shares(sequence, (0..100).map(share).collect())
         };
-        books.apply((0..50).map(batch).collect()).await;
+        ledger.apply((0..50).map(batch).collect()).await;
     }
-    let log_bytes = books.log_bytes - before;
+    let log_bytes = ledger.log_bytes - before;
     let elapsed = begin.elapsed();
-    books.store.close().await.unwrap();
+    ledger.store.close().await.unwrap();
     println!(
         "a million shares in batches of 100: {:.1} s, {:.0} MB of commands, {:.0} MB of state",
         elapsed.as_secs_f64(),
@@ -199,18 +203,18 @@ async fn million() {
 
 /// Simulates several hours of a pool. A block is distributed over all miners every 50 seconds, and
 /// each worker submits one PPLNS share and one PPS share per block.
-async fn hours(pool: Hours) {
+async fn hours(pool: Workload) {
     let kept = std::env::var_os("RAFTPOOL_BENCH_DIRECTORY");
     let temporary = tempfile::tempdir().unwrap();
     let directory = kept.as_ref().map_or(temporary.path(), |kept| Path::new(kept));
-    let mut books = Books::open(directory).await;
+    let mut ledger = BenchLedger::open(directory).await;
     let deposit = move_funds(Account::Deposits, Account::Reserve, 1_000_000_000_000);
-    books.apply(vec![deposit]).await;
+    ledger.apply(vec![deposit]).await;
     let (begin, mut busy) = (Instant::now(), Duration::ZERO);
     let blocks = pool.hours * 3_600_000 / BLOCK_MS;
     let workers = pool.miners * pool.workers_each;
     for number in 1..=blocks {
-        books.now_ms += BLOCK_MS;
+        ledger.now_ms += BLOCK_MS;
         let share = |worker: u64, difficulty| Share {
             worker: format!("rig{}", worker % pool.workers_each),
             ..sample_share(&address(worker / pool.workers_each), difficulty, NETWORK)
@@ -224,7 +228,7 @@ async fn hours(pool: Hours) {
         };
         let sequence = 2 * number;
         let finder = share(number % workers, 1_000);
-        busy += books
+        busy += ledger
             .apply(vec![
                 credit_shares(sequence, (0..workers).map(pplns).collect()),
                 credit_shares(sequence + 1, (0..workers).map(paid).collect()),
@@ -233,13 +237,13 @@ async fn hours(pool: Hours) {
             ])
             .await;
         // Immediately distribute the remainder that did not fit into one command.
-        while !books.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
-            busy += books.apply(vec![distribute_block(hash(number))]).await;
+        while !ledger.view(|view| view.blocks_undistributed().unwrap()).is_empty() {
+            busy += ledger.apply(vec![distribute_block(hash(number))]).await;
         }
     }
     let verified = Instant::now();
     let mut violations = None;
-    let reader = books.store.reader();
+    let reader = ledger.store.reader();
     let read = reader.read(&mut |state| {
         violations = Some(verify(state)?);
         Ok(())
@@ -247,7 +251,7 @@ async fn hours(pool: Hours) {
     read.unwrap();
     assert_eq!(violations, Some(Vec::new()));
     let verify_s = verified.elapsed().as_secs_f64();
-    books.store.close().await.unwrap();
+    ledger.store.close().await.unwrap();
     println!(
         "{} hours of {workers} workers, {} miners and {blocks} blocks: booked in {:.1} s ({:.1} s of it \
          applying), {:.0} MB of state, verified in {verify_s:.1} s",

@@ -15,7 +15,7 @@ mod contents;
 
 mod fill;
 
-mod put_back;
+mod restore_attachments;
 
 mod recorded;
 
@@ -34,10 +34,10 @@ pub use self::checks::Checks;
 use self::contents::{ATTACHMENTS_NAME, Contents};
 pub use self::contents::{Attachment, BackupFile, backup_files};
 use self::fill::{Attached, Filler};
-pub use self::put_back::SkippedFile;
 pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
-pub use self::restore::{Founding, found_anew, restore_backup};
+pub use self::restore::{Bootstrap, bootstrap_new_cluster, restore_backup};
+pub use self::restore_attachments::SkippedFile;
 use crate::database::{family, open_checkpoint};
 use crate::error::StoreError;
 use crate::files;
@@ -50,7 +50,7 @@ const BACKUP_VERSION: u32 = 2;
 const PLAIN_VERSION: u32 = 1;
 const FILE_NAME: &str = "backup.json";
 const PREFIX: &str = "backup-";
-const MAKING: &str = ".making-";
+const STAGING: &str = ".making-";
 const REMOVING: &str = ".removing-";
 
 /// Callback that receives the completed bytes and the total bytes.
@@ -98,7 +98,7 @@ pub struct BackupRequest {
     /// Directory that holds the backups. Created if it does not exist.
     pub directory: PathBuf,
     /// Current time, in milliseconds since the Unix epoch.
-    pub made_at_ms: u64,
+    pub created_at_ms: u64,
     /// Version of the binary.
     pub program: String,
     /// Number of this node's newest backups to keep. At least 1.
@@ -128,12 +128,12 @@ impl StateStore {
         progress: Progress<'_>,
     ) -> Result<FoundBackup, StoreError> {
         let core = self.core();
-        let _making = core.backing_up.lock();
+        let _guard = core.backup_lock.lock();
         files::create_directory(&request.directory)?;
         let node = core.options.identity.node_id;
         catalog::remove_leftovers(&request.directory, node)?;
-        catalog::keep_private(&request.directory, node)?;
-        let path = make(core, request, progress)?;
+        catalog::restrict_permissions(&request.directory, node)?;
+        let path = create(core, request, progress)?;
         let kept_max = request.kept_max.max(1);
         catalog::prune(&request.directory, node, kept_max, &request.attachments)?;
         let info = Ok(BackupInfo::read(&path)?);
@@ -141,7 +141,7 @@ impl StateStore {
     }
 }
 
-fn make(
+fn create(
     core: &StateCore,
     request: &BackupRequest,
     progress: Progress<'_>,
@@ -162,21 +162,21 @@ fn make(
         };
         Ok((view.digest()?, view.time_ms()?, recorded))
     })?;
-    let (index, time_ms) = (last.index(), request.made_at_ms);
+    let (index, time_ms) = (last.index(), request.created_at_ms);
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
-    let making = request.directory.join(format!("{MAKING}{name}"));
-    files::create_directory(&making)?;
+    let staging = request.directory.join(format!("{STAGING}{name}"));
+    files::create_directory(&staging)?;
     let directory = &request.directory;
-    catalog::use_spares(directory, identity.node_id, attachments, &making);
+    catalog::use_spares(directory, identity.node_id, attachments, &staging);
     let earlier = catalog::names_of(directory, identity.node_id)?;
     let earlier = earlier.iter().map(|name| directory.join(name)).collect();
     let mut checks = Checks::of_node(directory, identity.node_id, time_ms);
-    let filler = Filler::new(&making, earlier, &mut checks);
+    let filler = Filler::new(&staging, earlier, &mut checks);
     let Attached { files: attached, missing } =
         filler.fill(&snapshot, attachments, recorded, progress)?;
     checks.save();
-    snapshot.write_manifest(&making)?;
-    let attachments_blake3 = write_attached(&making, &attached)?;
+    snapshot.write_manifest(&staging)?;
+    let attachments_blake3 = write_attached(&staging, &attached)?;
     let attached_bytes: u64 = attached.iter().map(|it| it.size_bytes).sum();
     let info = BackupInfo {
         version: match attached.is_empty() && missing.is_empty() {
@@ -192,36 +192,36 @@ fn make(
         program: request.program.clone(),
         digest: hex::encode(digest),
         size_bytes: snapshot.size_bytes() + attached_bytes,
-        manifest_blake3: BackupFile::read(MANIFEST_NAME, &making.join(MANIFEST_NAME))?.blake3,
+        manifest_blake3: BackupFile::read(MANIFEST_NAME, &staging.join(MANIFEST_NAME))?.blake3,
         attachments_blake3,
         missing,
         check: String::new(),
     };
     let path = directory.join(format!("{PREFIX}{name}"));
-    publish(&making, info, &path)?;
+    publish(&staging, info, &path)?;
     Ok(path)
 }
 
 /// Writes `backup.json` and durably renames the completed directory to its final name.
-fn publish(making: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreError> {
-    let text = serde_json::to_vec_pretty(&info.sealed(making)?);
-    let text = text.map_err(|error| damaged(making, error.to_string()))?;
-    files::write_atomically(&making.join(FILE_NAME), &text)?;
+fn publish(staging: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreError> {
+    let text = serde_json::to_vec_pretty(&info.sealed(staging)?);
+    let text = text.map_err(|error| damaged(staging, error.to_string()))?;
+    files::write_atomically(&staging.join(FILE_NAME), &text)?;
     // The metadata is read back like the files, so that no backup is invalid from the start.
-    Contents::check(making)?;
-    files::sync(making)?;
-    std::fs::rename(making, path).map_err(StoreError::file("rename to", path))?;
+    Contents::check(staging)?;
+    files::sync(staging)?;
+    std::fs::rename(staging, path).map_err(StoreError::file("rename to", path))?;
     files::sync_parent(path)
 }
 
 /// Writes the attachment list, if there are attachments, and returns its hash.
-fn write_attached(making: &Path, attached: &[BackupFile]) -> Result<Option<String>, StoreError> {
+fn write_attached(staging: &Path, attached: &[BackupFile]) -> Result<Option<String>, StoreError> {
     if attached.is_empty() {
         return Ok(None);
     }
     let text = serde_json::to_vec(attached);
-    let text = text.map_err(|error| damaged(making, error.to_string()))?;
-    let path = making.join(ATTACHMENTS_NAME);
+    let text = text.map_err(|error| damaged(staging, error.to_string()))?;
+    let path = staging.join(ATTACHMENTS_NAME);
     let written = files::create(&path)?.write_all(&text);
     written.map_err(StoreError::file("write", &path))?;
     files::sync(&path)?;

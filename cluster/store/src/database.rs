@@ -19,7 +19,7 @@ const OPEN_FILES_MAX: i32 = 512;
 
 /// Keeps the data directory locked. Every open database in the directory holds one.
 #[derive(Clone)]
-pub(crate) struct Claim {
+pub(crate) struct DirectoryClaim {
     pub(crate) _lock: Arc<DirectoryLock>,
     /// Closes the channel when the last holder is dropped. Declared last, so that the lock is
     /// released first.
@@ -34,15 +34,15 @@ pub(crate) struct Database {
     db: Arc<DB>,
     /// Whether syncing is disabled. See [`Fault::loses_unsynced`](crate::Fault::loses_unsynced).
     loses_unsynced: bool,
-    retired: Retired,
-    _claim: Claim,
+    retired: RemoveOnDrop,
+    _claim: DirectoryClaim,
 }
 
 impl Database {
     pub(crate) fn open_raft(
         path: &Path,
         options: &StoreOptions,
-        claim: Claim,
+        claim: DirectoryClaim,
     ) -> Result<Self, StoreError> {
         let mut database = base_options(options);
         database.set_max_total_wal_size(wal_bytes_max(options) as u64);
@@ -63,14 +63,14 @@ impl Database {
     pub(crate) fn open_state(
         path: &Path,
         options: &StoreOptions,
-        claim: Claim,
+        claim: DirectoryClaim,
     ) -> Result<Self, StoreError> {
         if lacks_write_ahead_files(path)? {
             // Opening the database once without WAL verification creates a write-ahead file.
             let families = [family::LEDGER, family::META];
-            drop(DB::open_cf(&base_options(options), path, families).map_err(unopened(path))?);
+            drop(DB::open_cf(&base_options(options), path, families).map_err(open_error(path))?);
         }
-        let database = recovering_a_prefix(path, &mut base_options(options))?;
+        let database = with_prefix_recovery(path, &mut base_options(options))?;
         let family = state_family(&database, options.state_cache_bytes);
         let families = [family::LEDGER, family::META];
         Self::open(path, database, &family, &families, options, claim)
@@ -82,7 +82,7 @@ impl Database {
         family: &Options,
         families: &[&str],
         options: &StoreOptions,
-        claim: Claim,
+        claim: DirectoryClaim,
     ) -> Result<Self, StoreError> {
         let fault = options.fault.as_ref();
         let loses_unsynced = fault.is_some_and(|fault| fault.loses_unsynced());
@@ -93,13 +93,13 @@ impl Database {
         }
         let descriptors =
             families.iter().map(|name| ColumnFamilyDescriptor::new(*name, family.clone()));
-        let db = DB::open_cf_descriptors(&database, path, descriptors).map_err(unopened(path))?;
+        let db = DB::open_cf_descriptors(&database, path, descriptors).map_err(open_error(path))?;
         let db = Arc::new(db);
         if loses_unsynced {
             // RocksDB flushes on close, so never close it.
             std::mem::forget(db.clone());
         }
-        Ok(Self { db, loses_unsynced, retired: Retired::default(), _claim: claim })
+        Ok(Self { db, loses_unsynced, retired: RemoveOnDrop::default(), _claim: claim })
     }
 
     pub(crate) fn db(&self) -> &DB {
@@ -164,18 +164,18 @@ pub(crate) mod family {
 
 /// Opens a checkpoint of `state/` read-only, without modifying its files.
 pub(crate) fn open_checkpoint(path: &Path) -> Result<DB, StoreError> {
-    open_to_look(path, &quiet_options())
+    open_read_only(path, &quiet_options())
 }
 
 /// Opens a stopped node's `state/` read-only, without modifying its files. The contents are the
 /// same as the node would recover.
-pub(crate) fn open_still_state(path: &Path) -> Result<DB, StoreError> {
+pub(crate) fn open_offline_state(path: &Path) -> Result<DB, StoreError> {
     let mut options = quiet_options();
     options.set_max_open_files(OPEN_FILES_MAX);
     if !lacks_write_ahead_files(path)? {
-        options = recovering_a_prefix(path, &mut options)?;
+        options = with_prefix_recovery(path, &mut options)?;
     }
-    open_to_look(path, &options)
+    open_read_only(path, &options)
 }
 
 /// Returns whether a database exists but has no write-ahead file, which WAL verification requires.
@@ -190,12 +190,12 @@ fn lacks_write_ahead_files(path: &Path) -> Result<bool, StoreError> {
     Ok(!names.iter().any(|name| name.ends_with(".log")))
 }
 
-fn open_to_look(path: &Path, options: &Options) -> Result<DB, StoreError> {
+fn open_read_only(path: &Path, options: &Options) -> Result<DB, StoreError> {
     let families = [family::LEDGER, family::META];
-    DB::open_cf_for_read_only(options, path, families, false).map_err(unopened(path))
+    DB::open_cf_for_read_only(options, path, families, false).map_err(open_error(path))
 }
 
-fn unopened(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
+fn open_error(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
     move |source| StoreError::OpenDatabase { path: path.into(), source }
 }
 
@@ -205,17 +205,17 @@ fn unopened(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {
 /// recovery mode ensures this within one write-ahead file. However, if a file has lost its tail
 /// undetectably, recovery continues with the next file, unless each file records its predecessor's
 /// contents. That setting is available only through the options string.
-fn recovering_a_prefix(path: &Path, options: &mut Options) -> Result<Options, StoreError> {
+fn with_prefix_recovery(path: &Path, options: &mut Options) -> Result<Options, StoreError> {
     let mut options =
-        options.get_options_from_string("track_and_verify_wals=true").map_err(unopened(path))?;
+        options.get_options_from_string("track_and_verify_wals=true").map_err(open_error(path))?;
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     Ok(options)
 }
 
 #[derive(Default)]
-struct Retired(OnceLock<PathBuf>);
+struct RemoveOnDrop(OnceLock<PathBuf>);
 
-impl Drop for Retired {
+impl Drop for RemoveOnDrop {
     fn drop(&mut self) {
         if let Some(directory) = self.0.get()
             && let Err(error) = files::remove_directory(directory)

@@ -18,9 +18,7 @@ pub enum StoreError {
         "data directory {} is in use by another process: stop that process, or give this node its \
          own directory", path.display()
     )]
-    InUse {
-        path: PathBuf,
-    },
+    InUse { path: PathBuf },
     /// The directory was written by a newer binary.
     #[error(
         "data directory {} has on-disk version {found}, but this binary supports only versions up \
@@ -39,19 +37,13 @@ pub enum StoreError {
          migrated: start with an empty directory",
         path.display()
     )]
-    OlderVersion {
-        path: PathBuf,
-        found: u32,
-    },
+    OlderVersion { path: PathBuf, found: u32 },
     /// The header cannot be parsed.
     #[error(
         "header {} is corrupt ({problem}): restore the file, or move the data directory aside and \
          let the node resynchronize from the cluster", path.display()
     )]
-    DamagedHeader {
-        path: PathBuf,
-        problem: String,
-    },
+    DamagedHeader { path: PathBuf, problem: String },
     /// The directory has databases but no header.
     #[error(
         "data directory {} has databases but no header {}: restore the file, or move the directory \
@@ -59,10 +51,7 @@ pub enum StoreError {
         directory.display(),
         header.display()
     )]
-    MissingHeader {
-        directory: PathBuf,
-        header: PathBuf,
-    },
+    MissingHeader { directory: PathBuf, header: PathBuf },
     /// The directory belongs to another cluster.
     #[error(
         "data directory {} belongs to cluster {found}, but this node belongs to cluster \
@@ -80,11 +69,7 @@ pub enum StoreError {
         "data directory {} belongs to node {found}, but this is node {expected}: check the node ID \
          and `data_directory`; node IDs are never reused", path.display()
     )]
-    WrongNode {
-        path: PathBuf,
-        found: u64,
-        expected: u64,
-    },
+    WrongNode { path: PathBuf, found: u64, expected: u64 },
     /// RocksDB failed to open a database.
     #[error("cannot open database {}; {}", path.display(), advice_on_opening(source))]
     OpenDatabase {
@@ -108,16 +93,10 @@ pub enum StoreError {
     },
     /// A stored record failed validation.
     #[error("stored {what} is corrupt: {problem}")]
-    Damaged {
-        what: &'static str,
-        problem: String,
-    },
+    Damaged { what: &'static str, problem: String },
     /// Appending the entries would leave a gap in the log or duplicate an entry.
     #[error("log entry {found} is out of sequence: expected {expected}")]
-    NotContiguous {
-        found: u64,
-        expected: u64,
-    },
+    NotContiguous { found: u64, expected: u64 },
     /// The ledger failed to apply an entry. This is distinct from rejecting the command.
     #[error("cannot apply entry {index}")]
     Apply {
@@ -127,16 +106,10 @@ pub enum StoreError {
     },
     /// A log entry must not be skipped.
     #[error("cannot skip entry {index}: {problem}")]
-    NotSkipped {
-        index: u64,
-        problem: String,
-    },
+    CannotSkip { index: u64, problem: String },
     /// A snapshot cannot be used.
     #[error("snapshot {}: {problem}", path.display())]
-    Snapshot {
-        path: PathBuf,
-        problem: String,
-    },
+    Snapshot { path: PathBuf, problem: String },
     /// A backup cannot be created or used.
     #[error("backup {}: {problem}", path.display())]
     Backup {
@@ -149,9 +122,7 @@ pub enum StoreError {
         "data directory {} is not empty: a backup can be restored only into an empty directory; \
          move the existing data aside, because it may be newer than the backup", path.display()
     )]
-    NotEmpty {
-        path: PathBuf,
-    },
+    NotEmpty { path: PathBuf },
     /// The backup's cluster has already used the node ID.
     #[error(
         "node IDs are never reused, and the backup's cluster has used IDs up to {used}: change \
@@ -178,9 +149,7 @@ pub enum StoreError {
     },
     /// The databases are still in use long after the store was closed.
     #[error("the databases are still in use {waited_ms} ms after the store was closed")]
-    NotReleased {
-        waited_ms: u64,
-    },
+    NotReleased { waited_ms: u64 },
 }
 
 impl StoreError {

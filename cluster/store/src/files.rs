@@ -12,7 +12,7 @@ const DIRECTORY_MODE: u32 = 0o700;
 /// Owner-only file mode.
 const FILE_MODE: u32 = 0o600;
 /// Permission bits of the group and others.
-const OTHERS: u32 = 0o077;
+const NON_OWNER_BITS: u32 = 0o077;
 
 /// Atomically replaces `path` by writing a temporary file next to it, syncing it and renaming it.
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreError> {
@@ -64,17 +64,17 @@ pub(crate) fn create_directory_unsynced(path: &Path) -> Result<(), StoreError> {
 }
 
 /// Restricts an existing directory to its owner. Logs a warning if that fails.
-pub(crate) fn keep_private(path: &Path) {
+pub(crate) fn restrict_permissions(path: &Path) {
     let Ok(found) = fs::metadata(path) else {
         return;
     };
     let mode = found.permissions().mode();
-    if mode & OTHERS == 0 {
+    if mode & NON_OWNER_BITS == 0 {
         return;
     }
-    let mended = fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS & 0o7777));
+    let result = fs::set_permissions(path, Permissions::from_mode(mode & !NON_OWNER_BITS & 0o7777));
     let path = path.display();
-    match mended {
+    match result {
         Ok(()) => {
             tracing::info!(%path, "directory was accessible to other users; permissions restricted")
         }
@@ -140,7 +140,7 @@ impl DirectoryLock {
 
     /// Acquires a shared lock that excludes writers, without creating or modifying any file.
     /// Returns `None` if the directory was never locked.
-    pub(crate) fn share(directory: &Path) -> Result<Option<Self>, StoreError> {
+    pub(crate) fn acquire_shared(directory: &Path) -> Result<Option<Self>, StoreError> {
         let path = directory.join("LOCK");
         match File::open(&path) {
             Ok(file) => {

@@ -105,10 +105,10 @@ pub(crate) fn check_cluster(
 fn render(identity: Identity) -> String {
     let cluster = hex::encode(identity.cluster_id);
     let body = format!("{MAGIC} {FORMAT_VERSION}\ncluster {cluster}\nnode {}\n", identity.node_id);
-    format!("{body}check {}\n", check_of(&body))
+    format!("{body}check {}\n", checksum(&body))
 }
 
-fn check_of(body: &str) -> String {
+fn checksum(body: &str) -> String {
     blake3::hash(body.as_bytes()).to_hex()[..16].to_owned()
 }
 
@@ -136,7 +136,7 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     let node_id = value_of("node")?.parse().map_err(|_| damaged("the node ID is not a number"))?;
     let check = value_of("check")?;
     let body_end = text.rfind("check ").unwrap_or_default();
-    if check != check_of(&text[..body_end]) {
+    if check != checksum(&text[..body_end]) {
         return Err(damaged("checksum mismatch"));
     }
     Ok(Identity { cluster_id, node_id })
@@ -155,12 +155,12 @@ mod tests {
     }
 
     #[test]
-    fn header_written_is_read_back() {
+    fn header_round_trips() {
         assert_eq!(read(&render(IDENTITY)).unwrap(), Some(IDENTITY));
     }
 
     #[test]
-    fn every_changed_byte_of_a_header_is_noticed() {
+    fn any_corrupt_header_byte_is_detected() {
         let good = render(IDENTITY);
         for position in 0..good.len() - 1 {
             let mut bytes = good.clone().into_bytes();
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn databases_without_header_are_refused() {
+    fn databases_without_header_are_rejected() {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("state")).unwrap();
         let error = stored_identity(directory.path()).unwrap_err();

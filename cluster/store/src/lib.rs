@@ -43,7 +43,7 @@ mod log;
 
 mod state;
 
-mod look;
+mod offline;
 
 mod skip;
 mod snapshot;
@@ -63,16 +63,16 @@ mod metrics;
 mod error;
 
 pub use backup::{
-    ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, BackupRequest, Checks, FoundBackup,
-    Founding, Progress, SkippedFile, backup_files, found_anew, list_backups, restore_backup,
-    verify_backup, verify_backup_ledger, verify_backup_with,
+    ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, BackupRequest, Bootstrap, Checks,
+    FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, list_backups,
+    restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
 pub use error::StoreError;
 pub use fail_stop::FailStop;
 pub use header::{FORMAT_VERSION, Identity, stored_identity};
 pub use log::{LogReader, LogStore};
-pub use look::StillBooks;
 pub use metrics::{LatencyHistogram, LogStatus, StateStatus};
+pub use offline::OfflineLedger;
 pub use options::{Fault, OnFatal, StoreOptions};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,

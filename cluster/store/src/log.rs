@@ -73,7 +73,7 @@ impl LogStore {
     ///
     /// Fails if the store is closed or the disk fails.
     pub async fn flush(&self) -> io::Result<()> {
-        self.acknowledged(|acknowledge| Operation::Flush { acknowledge }).await
+        self.send_and_wait(|acknowledge| Operation::Flush { acknowledge }).await
     }
 
     /// Writes and syncs the queued operations, then stops the threads. Blocks until they exit.
@@ -81,13 +81,13 @@ impl LogStore {
         self.writer.stop();
     }
 
-    async fn acknowledged(
+    async fn send_and_wait(
         &self,
         operation: impl FnOnce(writer::Acknowledge) -> Operation,
     ) -> io::Result<()> {
-        let (acknowledge, acknowledged) = oneshot::channel();
+        let (acknowledge, send_and_wait) = oneshot::channel();
         self.writer.send(operation(acknowledge))?;
-        acknowledged.await.map_err(|_| StoreError::Closed)?
+        send_and_wait.await.map_err(|_| StoreError::Closed)?
     }
 }
 
@@ -118,7 +118,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         let record = record::encode_vote(vote);
-        self.acknowledged(|acknowledge| Operation::Vote { record, acknowledge }).await?;
+        self.send_and_wait(|acknowledge| Operation::Vote { record, acknowledge }).await?;
         self.core.index.lock().vote = Some(*vote);
         Ok(())
     }
@@ -159,7 +159,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         if removed.is_empty() {
             return Ok(());
         }
-        self.acknowledged(|acknowledge| Operation::Remove {
+        self.send_and_wait(|acknowledge| Operation::Remove {
             indexes: removed,
             purged: None,
             acknowledge,
@@ -174,7 +174,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             return Ok(());
         };
         let record = record::encode_log_id(&log_id);
-        self.acknowledged(|acknowledge| Operation::Remove {
+        self.send_and_wait(|acknowledge| Operation::Remove {
             indexes: removed,
             purged: Some(record),
             acknowledge,

@@ -100,7 +100,10 @@ pub fn encode_entry(entry: &Entry) -> Vec<u8> {
             PayloadRecord::Membership(membership_record(membership))
         }
     };
-    seal(&EntryRecord { log_id: Some(log_id_record(&entry.log_id)), payload: Some(payload) })
+    encode_checksummed(&EntryRecord {
+        log_id: Some(log_id_record(&entry.log_id)),
+        payload: Some(payload),
+    })
 }
 
 /// Decodes the log entry stored under `index`.
@@ -116,7 +119,7 @@ pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreEr
 /// Decodes a log entry. Fails if the record is corrupt or has an unsupported payload.
 pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     const WHAT: &str = "log entry";
-    let record: EntryRecord = open(WHAT, bytes)?;
+    let record: EntryRecord = decode_checksummed(WHAT, bytes)?;
     let log_id =
         record.log_id.map(log_id_of).ok_or_else(|| StoreError::damaged(WHAT, "missing log ID"))?;
     let payload = match record.payload {
@@ -135,28 +138,28 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
 pub fn encode_vote(vote: &Vote) -> Vec<u8> {
     let leader = &vote.leader_id;
     let (term, node_id) = (leader.term, leader.node_id);
-    seal(&VoteRecord { term, node_id, committed: vote.committed })
+    encode_checksummed(&VoteRecord { term, node_id, committed: vote.committed })
 }
 
 pub fn decode_vote(bytes: &[u8]) -> Result<Vote, StoreError> {
-    let record: VoteRecord = open("vote", bytes)?;
+    let record: VoteRecord = decode_checksummed("vote", bytes)?;
     let mut vote = Vote::new(record.term, record.node_id);
     vote.committed = record.committed;
     Ok(vote)
 }
 
 pub fn encode_log_id(log_id: &LogId) -> Vec<u8> {
-    seal(&log_id_record(log_id))
+    encode_checksummed(&log_id_record(log_id))
 }
 
 /// Decodes a log position. `what` names the record in errors.
 pub fn decode_log_id(what: &'static str, bytes: &[u8]) -> Result<LogId, StoreError> {
-    Ok(log_id_of(open::<LogIdRecord>(what, bytes)?))
+    Ok(log_id_of(decode_checksummed::<LogIdRecord>(what, bytes)?))
 }
 
 /// Encodes a membership with its position.
 pub(crate) fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
-    seal(&StoredMembershipRecord {
+    encode_checksummed(&StoredMembershipRecord {
         log_id: stored.log_id().as_ref().map(log_id_record),
         membership: Some(membership_record(stored.membership())),
     })
@@ -164,12 +167,12 @@ pub(crate) fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
 
 /// Decodes a membership with its position.
 pub(crate) fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, StoreError> {
-    let record: StoredMembershipRecord = open("membership", bytes)?;
+    let record: StoredMembershipRecord = decode_checksummed("membership", bytes)?;
     let membership = membership_of(record.membership.unwrap_or_default())?;
     Ok(StoredMembership::new(record.log_id.map(log_id_of), membership))
 }
 
-fn seal(record: &impl Message) -> Vec<u8> {
+fn encode_checksummed(record: &impl Message) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(4 + record.encoded_len());
     bytes.extend_from_slice(&[0; 4]);
     // Encoding into a growable vector cannot fail.
@@ -179,7 +182,10 @@ fn seal(record: &impl Message) -> Vec<u8> {
     bytes
 }
 
-fn open<R: Message + Default>(what: &'static str, bytes: &[u8]) -> Result<R, StoreError> {
+fn decode_checksummed<R: Message + Default>(
+    what: &'static str,
+    bytes: &[u8],
+) -> Result<R, StoreError> {
     let Some((checksum, body)) = bytes.split_first_chunk::<4>() else {
         return Err(StoreError::damaged(what, "shorter than its checksum"));
     };
@@ -265,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_of_each_kind_are_read_back() {
+    fn entries_of_each_kind_round_trip() {
         for payload in [EntryPayload::Blank, command(), EntryPayload::Membership(membership(5_000))]
         {
             let entry = entry(payload);
@@ -274,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_of_an_entry_is_noticed() {
+    fn any_flipped_bit_of_an_entry_is_detected() {
         let payload = EntryPayload::Membership(membership(5_000));
         let bytes = encode_entry(&entry(payload));
         for bit in 0..bytes.len() * 8 {
@@ -285,13 +291,13 @@ mod tests {
     }
 
     #[test]
-    fn entry_under_another_key_is_refused() {
+    fn entry_under_the_wrong_key_is_rejected() {
         let bytes = encode_entry(&entry(EntryPayload::Blank));
         assert!(decode_entry_at(8, &bytes).is_err());
     }
 
     #[test]
-    fn votes_and_memberships_are_read_back() {
+    fn votes_and_memberships_round_trip() {
         for vote in [Vote::new(4, 2), Vote::new_committed(4, 2)] {
             assert_eq!(decode_vote(&encode_vote(&vote)).unwrap(), vote);
         }
@@ -306,7 +312,7 @@ mod tests {
     /// These are the encodings of data directory version 1. Changing them requires a new format
     /// version, and the old one must remain readable.
     #[test]
-    fn records_on_disk_stay_what_they_are() {
+    fn on_disk_encoding_is_stable() {
         let encoded = |payload| encode_entry(&entry(payload));
         let stored = StoredMembership::new(Some(position(1, 2)), membership(0));
         for (record, expected) in [

@@ -13,7 +13,7 @@ use raftpool_ledger::{ApplyError, EntryContext, command_name};
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::files::{self, DirectoryLock};
@@ -46,7 +46,7 @@ pub struct SkippedEntry {
 pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEntry>, StoreError> {
     let directory = &options.directory;
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim { _lock: Arc::new(DirectoryLock::acquire(directory)?), _open: open };
+    let claim = DirectoryClaim { _lock: Arc::new(DirectoryLock::acquire(directory)?), _open: open };
     let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
     let log = LogCore::open(raft, options, fail_stop)?;
@@ -54,7 +54,7 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
     let state = Database::open_state(&current, options, claim)?;
     let applied = Position::read(|key| state.meta(key))?.applied;
     let first = applied.map_or(0, |applied| applied.index() + 1);
-    let refused = |problem: String| StoreError::NotSkipped { index, problem };
+    let cannot_skip = |problem: String| StoreError::CannotSkip { index, problem };
 
     let entries = log.read(first.min(index)..index.saturating_add(1), Limits::NONE)?;
     let entry = entries.last().filter(|last| last.log_id.index() == index);
@@ -62,12 +62,12 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
         return Ok(None);
     }
     if index < first {
-        return Err(refused("this node has already applied it".into()));
+        return Err(cannot_skip("this node has already applied it".into()));
     }
     let Some(entry) = entry else {
         return Ok(None);
     };
-    let (command, failure) = failure_of_last(&state, &entries).map_err(refused)?;
+    let (command, failure) = failure_of_last(&state, &entries).map_err(cannot_skip)?;
     let copy = directory.join(format!("skipped-entry-{index}"));
     files::write_atomically(&copy, &record::encode_entry(entry))?;
     let empty = Entry { log_id: entry.log_id, payload: EntryPayload::Blank };

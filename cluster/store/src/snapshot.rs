@@ -43,7 +43,7 @@ pub(crate) struct Snapshots {
     kept_max: usize,
     list: Mutex<Vec<Arc<SnapshotFiles>>>,
     /// Held while a directory is created, because the staging names are fixed.
-    making: Mutex<()>,
+    build_lock: Mutex<()>,
     /// Number of transfers started, used to give each its own directory.
     received: AtomicU64,
 }
@@ -71,9 +71,9 @@ impl Snapshots {
             }
         }
         let kept_max = kept_max.max(1);
-        let (list, making) = (Mutex::new(list), Mutex::new(()));
+        let (list, build_lock) = (Mutex::new(list), Mutex::new(()));
         let received = AtomicU64::new(0);
-        Ok(Self { directory, identity, kept_max, list, making, received })
+        Ok(Self { directory, identity, kept_max, list, build_lock, received })
     }
 
     pub(crate) fn newest(&self) -> Option<Arc<SnapshotFiles>> {
@@ -82,7 +82,7 @@ impl Snapshots {
 
     /// Creates a snapshot of the current state.
     pub(crate) fn build(&self, database: &Database) -> Result<Arc<SnapshotFiles>, StoreError> {
-        let _making = self.making.lock();
+        let _guard = self.build_lock.lock();
         let path = self.directory.join(BUILDING);
         disk::remove_directory(&path)?;
         let failed = || StoreError::write("a state checkpoint");
@@ -102,7 +102,7 @@ impl Snapshots {
         files: &SnapshotFiles,
         meta: &SnapshotMeta,
     ) -> Result<Arc<SnapshotFiles>, StoreError> {
-        let _making = self.making.lock();
+        let _guard = self.build_lock.lock();
         files.verify(self.identity.cluster_id)?;
         if files.meta() != meta || meta_of(files.path())? != *meta {
             let problem = "content does not match the announced metadata";
@@ -136,18 +136,18 @@ impl Snapshots {
     /// Durably renames a complete directory to its final name.
     fn publish(
         &self,
-        made: &Path,
+        staged: &Path,
         position: Option<LogId>,
     ) -> Result<Arc<SnapshotFiles>, StoreError> {
         let path = self.directory.join(name_of(position));
         if let Some(same) = self.find(&path) {
             // The position determines the state, so the existing snapshot is equivalent.
-            disk::remove_directory(made)?;
+            disk::remove_directory(staged)?;
             return Ok(same);
         }
         disk::remove_directory(&path)?;
-        disk::sync(made)?;
-        std::fs::rename(made, &path).map_err(StoreError::file("rename to", &path))?;
+        disk::sync(staged)?;
+        std::fs::rename(staged, &path).map_err(StoreError::file("rename to", &path))?;
         disk::sync_parent(&path)?;
         let files = Arc::new(SnapshotFiles::open(&path, self.identity.cluster_id)?);
         {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use crate::database::{Claim, Database};
+use crate::database::{Database, DirectoryClaim};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::files::{self, DirectoryLock};
@@ -40,9 +40,9 @@ impl Store {
         files::create_directory(directory)?;
         let lock = Arc::new(DirectoryLock::acquire(directory)?);
         header::claim(directory, options.identity)?;
-        keep_private(directory)?;
+        restrict_permissions(directory)?;
         let (open, released) = mpsc::channel(1);
-        let claim = Claim { _lock: lock, _open: open };
+        let claim = DirectoryClaim { _lock: lock, _open: open };
         let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
 
         let raft = directory.join("raft");
@@ -103,7 +103,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const NAMES: [&str; 13] = [
+const KNOWN_NAMES: [&str; 13] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -119,19 +119,20 @@ const NAMES: [&str; 13] = [
     "certificate.tmp",
 ];
 /// Prefix of temporary files that are about to be renamed.
-const TEMPORARY: &str = ".raftpool-";
+const TEMPORARY_PREFIX: &str = ".raftpool-";
 
 /// Restricts the data to its owner, in case an older version or a permissive umask left it
 /// accessible. A directory that also holds unrelated files keeps its mode, but the store's
 /// subdirectories are still restricted.
-fn keep_private(directory: &Path) -> Result<(), StoreError> {
+fn restrict_permissions(directory: &Path) -> Result<(), StoreError> {
     let names = files::names(directory)?;
-    let is_ours = |name: &String| NAMES.contains(&name.as_str()) || name.starts_with(TEMPORARY);
+    let is_ours =
+        |name: &String| KNOWN_NAMES.contains(&name.as_str()) || name.starts_with(TEMPORARY_PREFIX);
     if names.iter().all(is_ours) {
-        files::keep_private(directory);
+        files::restrict_permissions(directory);
     }
     for part in ["raft", "state", "snapshots"] {
-        files::keep_private(&directory.join(part));
+        files::restrict_permissions(&directory.join(part));
     }
     Ok(())
 }

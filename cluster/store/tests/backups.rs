@@ -6,11 +6,11 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use raftpool_store::{
-    Attachment, BackupRequest, Checks, Founding, Store, backup_files, list_backups, restore_backup,
-    verify_backup, verify_backup_with,
+    Attachment, BackupRequest, Bootstrap, Checks, Store, backup_files, list_backups,
+    restore_backup, verify_backup, verify_backup_with,
 };
 
-use crate::common::{apply_usual, files_of, open, options, paths_in};
+use crate::common::{apply_samples, files_of, open, options, paths_in};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -18,10 +18,10 @@ fn archive_in(root: &Path) -> Vec<Attachment> {
     vec![Attachment { name: "archive".to_owned(), directory: root.join("archive") }]
 }
 
-fn back_up(store: &Store, root: &Path, made_at_ms: u64) -> PathBuf {
+fn back_up(store: &Store, root: &Path, created_at_ms: u64) -> PathBuf {
     let request = BackupRequest {
         directory: root.join("backups"),
-        made_at_ms,
+        created_at_ms,
         program: "test".to_owned(),
         kept_max: 3,
         attachments: archive_in(root),
@@ -56,22 +56,22 @@ fn inode(path: &Path) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_unchanged_file_is_stored_once_and_outlives_the_backup_that_stored_it() {
+async fn unchanged_file_is_stored_once_and_outlives_its_first_backup() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..50).await;
+    apply_samples(&store, 0..50).await;
     let first = back_up(&store, root.path(), 1);
     let table = files_of(&first, "sst").remove(0);
     let (name, stored) = (table.file_name().unwrap(), inode(&table));
     // Earlier releases can read a backup without attachments.
-    let about = fs::read_to_string(first.join("backup.json")).unwrap();
-    assert!(about.contains("\"version\": 1") && !about.contains("attachments"));
+    let metadata = fs::read_to_string(first.join("backup.json")).unwrap();
+    assert!(metadata.contains("\"version\": 1") && !metadata.contains("attachments"));
 
-    for made_at_ms in 2..6 {
-        let next = back_up(&store, root.path(), made_at_ms);
+    for created_at_ms in 2..6 {
+        let next = back_up(&store, root.path(), created_at_ms);
         assert_eq!(inode(&next.join(name)), stored);
     }
-    apply_usual(&store, 50..60).await;
+    apply_samples(&store, 50..60).await;
     back_up(&store, root.path(), 6);
     store.close().await.unwrap();
     fs::remove_dir_all(root.path().join("data")).unwrap();
@@ -88,7 +88,7 @@ async fn an_unchanged_file_is_stored_once_and_outlives_the_backup_that_stored_it
 async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..50).await;
+    apply_samples(&store, 0..50).await;
     fs::create_dir(root.path().join("archive")).unwrap();
     fs::write(root.path().join("archive/one"), "history").unwrap();
     let first = back_up(&store, root.path(), 1);
@@ -113,7 +113,7 @@ async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
 async fn an_attachment_that_the_node_has_lost_outlives_retention() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     fs::write(archive.join("1.parquet"), "one").unwrap();
@@ -136,7 +136,7 @@ async fn an_attachment_that_the_node_has_lost_outlives_retention() {
 async fn attachments_are_stored_once_verified_and_restored() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     fs::write(archive.join("1.parquet"), "one").unwrap();
@@ -152,8 +152,8 @@ async fn attachments_are_stored_once_verified_and_restored() {
     let data = root.path().join("restored");
     let mut options = options(&data);
     (options.identity.cluster_id, options.identity.node_id) = ([2; 16], 9);
-    let founding = Founding { peer_address: String::new(), commands: Vec::new() };
-    restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
+    let bootstrap = Bootstrap { peer_address: String::new(), commands: Vec::new() };
+    restore_backup(&second, &options, &bootstrap, &archive_in(&data), &|_, _| {}).unwrap();
     assert_eq!(fs::read(data.join(one)).unwrap(), b"one");
     let two = "archive/journal/2.parquet";
     assert_eq!(fs::read(data.join(two)).unwrap(), b"two");
@@ -162,7 +162,7 @@ async fn attachments_are_stored_once_verified_and_restored() {
     // correct one.
     fs::write(data.join(two), "other").unwrap();
     options.directory = root.path().join("again");
-    restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
+    restore_backup(&second, &options, &bootstrap, &archive_in(&data), &|_, _| {}).unwrap();
     assert_eq!(fs::read(data.join(two)).unwrap(), b"other");
 
     fs::remove_file(second.join(two)).unwrap();
@@ -175,7 +175,7 @@ async fn attachments_are_stored_once_verified_and_restored() {
 async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     for name in ["1.parquet", "2.parquet", "3.parquet"] {

@@ -63,7 +63,7 @@ pub fn settings(term: u64, index: u64) -> Entry {
 
 /// Returns the entry at `index` of a typical log. As in a real log, the first entry is not a
 /// command.
-pub fn usual_entry(index: u64) -> Entry {
+pub fn sample_entry(index: u64) -> Entry {
     match index {
         0 => blank(1, 0),
         1 => settings(1, 1),
@@ -95,8 +95,8 @@ pub async fn try_apply(store: &Store, entries: impl Into<Vec<Entry>>) -> io::Res
     store.state().apply(stream::iter(entries)).await
 }
 
-pub async fn apply_usual(store: &Store, indexes: std::ops::Range<u64>) {
-    let entries: Vec<_> = indexes.map(usual_entry).collect();
+pub async fn apply_samples(store: &Store, indexes: std::ops::Range<u64>) {
+    let entries: Vec<_> = indexes.map(sample_entry).collect();
     try_apply(store, entries).await.unwrap();
 }
 
@@ -113,8 +113,8 @@ pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
 
 /// Returns the seed for a randomized test, and prints it so that the run can be reproduced.
 pub fn seed() -> u64 {
-    let given = std::env::var("RAFTPOOL_SEED").unwrap_or_default();
-    let seed = given.parse().unwrap_or_else(|_| rand::random());
+    let configured = std::env::var("RAFTPOOL_SEED").unwrap_or_default();
+    let seed = configured.parse().unwrap_or_else(|_| rand::random());
     println!("RAFTPOOL_SEED={seed}");
     seed
 }

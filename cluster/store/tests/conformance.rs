@@ -20,6 +20,6 @@ impl StoreBuilder<TypeConfig, LogStore, StateStore, (Store, TempDir)> for Builde
 }
 
 #[test]
-fn log_and_state_pass_the_suite_of_openraft() {
+fn log_and_state_pass_the_openraft_suite() {
     TypeConfig::run(async { Suite::test_all(Builder).await.unwrap() });
 }

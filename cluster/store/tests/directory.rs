@@ -9,9 +9,9 @@ use crate::common::*;
 use openraft::storage::RaftLogReader;
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::StoreError::*;
-use raftpool_store::{BackupRequest, Identity, StillBooks, Store, StoreError, stored_identity};
+use raftpool_store::{BackupRequest, Identity, OfflineLedger, Store, StoreError, stored_identity};
 
-fn refused(directory: &Path, identity: Identity) -> StoreError {
+fn open_error(directory: &Path, identity: Identity) -> StoreError {
     let mut options = options(directory);
     options.identity = identity;
     Store::open(&options).err().expect("the directory is refused")
@@ -35,7 +35,7 @@ fn write_ahead_file(directory: &Path) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
+async fn wrong_node_cluster_or_version_is_rejected_with_a_specific_error() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     assert_eq!(stored_identity(path).unwrap(), None);
@@ -45,24 +45,24 @@ async fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
     let (mut other_node, mut other_cluster) = (IDENTITY, IDENTITY);
     other_node.node_id = 2;
     other_cluster.cluster_id = [9; 16];
-    let error = refused(path, other_node);
+    let error = open_error(path, other_node);
     assert!(matches!(error, WrongNode { found: 1, expected: 2, .. }), "{error}");
-    let error = refused(path, other_cluster);
+    let error = open_error(path, other_cluster);
     assert!(matches!(error, WrongCluster { .. }), "{error}");
 
     let header = path.join("FORMAT");
     let good = fs::read_to_string(&header).unwrap();
     fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 1")).unwrap();
-    let error = refused(path, IDENTITY);
+    let error = open_error(path, IDENTITY);
     assert!(matches!(error, OlderVersion { found: 1, .. }), "{error}");
     fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 4")).unwrap();
-    let error = refused(path, IDENTITY);
+    let error = open_error(path, IDENTITY);
     assert!(matches!(error, NewerVersion { found: 4, .. }), "{error}");
     fs::write(&header, good.replace("node 1", "node 7")).unwrap();
-    let error = refused(path, IDENTITY);
+    let error = open_error(path, IDENTITY);
     assert!(matches!(error, DamagedHeader { .. }), "{error}");
     fs::remove_file(&header).unwrap();
-    let error = refused(path, IDENTITY);
+    let error = open_error(path, IDENTITY);
     assert!(matches!(error, MissingHeader { .. }), "{error}");
 
     fs::write(&header, good).unwrap();
@@ -70,7 +70,7 @@ async fn directory_of_another_node_cluster_or_version_is_refused_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn state_of_another_cluster_is_refused_behind_the_right_header() {
+async fn state_of_another_cluster_is_rejected_despite_a_valid_header() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     open(ours.path()).close().await.unwrap();
     let mut foreign = options(theirs.path());
@@ -78,15 +78,15 @@ async fn state_of_another_cluster_is_refused_behind_the_right_header() {
     Store::open(&foreign).unwrap().close().await.unwrap();
     fs::remove_dir_all(ours.path().join("state")).unwrap();
     fs::rename(theirs.path().join("state"), ours.path().join("state")).unwrap();
-    let error = refused(ours.path(), IDENTITY);
+    let error = open_error(ours.path(), IDENTITY);
     assert!(matches!(error, WrongCluster { .. }), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn directory_in_use_is_refused_until_it_is_closed() {
+async fn directory_in_use_is_rejected_until_closed() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
-    let error = refused(directory.path(), IDENTITY);
+    let error = open_error(directory.path(), IDENTITY);
     assert!(matches!(error, InUse { .. }), "{error}");
     assert!(error.to_string().contains("in use by another process"));
     store.close().await.unwrap();
@@ -94,7 +94,7 @@ async fn directory_in_use_is_refused_until_it_is_closed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn torn_tail_of_the_log_is_forgiven_wherever_it_is_torn() {
+async fn torn_log_tail_is_tolerated_at_any_offset() {
     for torn_bytes in [1, 5, 200, 777, 2_000] {
         let directory = tempfile::tempdir().unwrap();
         fill(directory.path(), 20).await;
@@ -114,7 +114,7 @@ async fn torn_tail_of_the_log_is_forgiven_wherever_it_is_torn() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn damage_inside_the_log_is_refused_instead_of_losing_what_follows() {
+async fn corruption_inside_the_log_fails_the_open() {
     let directory = tempfile::tempdir().unwrap();
     fill(directory.path(), 20).await;
     let file = write_ahead_file(directory.path());
@@ -122,14 +122,14 @@ async fn damage_inside_the_log_is_refused_instead_of_losing_what_follows() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 0xff;
     fs::write(&file, bytes).unwrap();
-    let error = refused(directory.path(), IDENTITY);
+    let error = open_error(directory.path(), IDENTITY);
     assert!(matches!(error, OpenDatabase { .. }), "{error}");
 }
 
 /// A large file's full filter exceeds a cache shard and is never cached, so each lookup would read
 /// and verify a megabyte.
 #[tokio::test(flavor = "multi_thread")]
-async fn filters_and_indexes_of_the_state_are_kept_in_parts() {
+async fn state_filters_and_indexes_are_partitioned() {
     let directory = tempfile::tempdir().unwrap();
     open(directory.path()).close().await.unwrap();
     let mut files = paths_in(&directory.path().join("state/gen-00000001")).into_iter();
@@ -145,41 +145,41 @@ async fn filters_and_indexes_of_the_state_are_kept_in_parts() {
 }
 
 /// Returns the size, change time and mode of every path under a directory.
-fn below(directory: &Path) -> BTreeMap<PathBuf, (u64, i64, i64, u32)> {
+fn metadata_tree(directory: &Path) -> BTreeMap<PathBuf, (u64, i64, i64, u32)> {
     let mut found = BTreeMap::new();
     let mut open = vec![directory.to_owned()];
     while let Some(path) = open.pop() {
-        let about = fs::symlink_metadata(&path).unwrap();
-        if about.is_dir() {
+        let metadata = fs::symlink_metadata(&path).unwrap();
+        if metadata.is_dir() {
             open.extend(paths_in(&path));
         }
-        let mode = about.permissions().mode() & 0o777;
-        let changed = (about.ctime(), about.ctime_nsec());
-        found.insert(path, (about.len(), changed.0, changed.1, mode));
+        let mode = metadata.permissions().mode() & 0o777;
+        let changed = (metadata.ctime(), metadata.ctime_nsec());
+        found.insert(path, (metadata.len(), changed.0, changed.1, mode));
     }
     found
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn looking_at_still_books_changes_no_file_and_keeps_the_node_away() {
+async fn offline_ledger_changes_no_file_and_locks_out_the_node() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    assert!(StillBooks::open(path).unwrap().is_none());
+    assert!(OfflineLedger::open(path).unwrap().is_none());
     let store = open(path);
     let entries = [blank(1, 0), settings(1, 1), command(1, 2, "newest")];
     try_apply(&store, entries).await.unwrap();
-    assert!(matches!(StillBooks::open(path), Err(InUse { .. })));
+    assert!(matches!(OfflineLedger::open(path), Err(InUse { .. })));
     store.close().await.unwrap();
 
-    let before = below(path);
-    let books = StillBooks::open(path).unwrap().unwrap();
-    let reason = books.read(|state| LedgerView::new(state).payouts_paused());
+    let before = metadata_tree(path);
+    let ledger = OfflineLedger::open(path).unwrap().unwrap();
+    let reason = ledger.read(|state| LedgerView::new(state).payouts_paused());
     assert_eq!(reason.unwrap().as_deref(), Some("newest"));
-    assert!(StillBooks::open(path).unwrap().is_some(), "others may look");
-    let error = refused(path, IDENTITY);
+    assert!(OfflineLedger::open(path).unwrap().is_some(), "others may look");
+    let error = open_error(path, IDENTITY);
     assert!(matches!(error, InUse { .. }), "{error}");
-    drop(books);
-    assert_eq!(below(path), before);
+    drop(ledger);
+    assert_eq!(metadata_tree(path), before);
     open(path).close().await.unwrap();
 }
 
@@ -192,32 +192,32 @@ fn mode(path: &Path) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
+async fn data_and_backups_are_restricted_to_their_owner() {
     let root = tempfile::tempdir().unwrap();
     let (data, backups) = (root.path().join("data"), root.path().join("backups"));
-    let request = |made_at_ms| BackupRequest {
+    let request = |created_at_ms| BackupRequest {
         directory: backups.clone(),
-        made_at_ms,
+        created_at_ms,
         program: "test".to_owned(),
         kept_max: 5,
         attachments: Vec::new(),
     };
     let store = open(&data);
-    apply_usual(&store, 0..2).await;
+    apply_samples(&store, 0..2).await;
     let first = store.state().back_up(&request(1)).unwrap().path;
     store.close().await.unwrap();
     for directory in [&data, &data.join("raft"), &data.join("state"), &backups, &first] {
         assert_eq!(mode(directory), 0o700, "{}", directory.display());
     }
-    for (path, (_, _, _, mode)) in below(&first) {
+    for (path, (_, _, _, mode)) in metadata_tree(&first) {
         assert_eq!(mode & 0o077, 0, "{}", path.display());
     }
 
     let inner = ["raft", "state", "snapshots"].map(|name| data.join(name));
-    let wide = || {
+    let widen_permissions = || {
         inner.iter().chain([&data, &first]).for_each(|path| set_mode(path, 0o755));
     };
-    wide();
+    widen_permissions();
     let store = open(&data);
     store.state().back_up(&request(2)).unwrap();
     store.close().await.unwrap();
@@ -227,7 +227,7 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
 
     // With unrelated files present, the directory keeps its mode but the store's subdirectories are
     // restricted.
-    wide();
+    widen_permissions();
     fs::write(data.join("notes.txt"), "x").unwrap();
     open(&data).close().await.unwrap();
     assert_eq!(mode(&data), 0o755);
@@ -237,7 +237,7 @@ async fn books_and_backups_are_their_owners_alone_also_where_they_were_not() {
 /// RocksDB creates a database before its write-ahead file, and the process may be killed in
 /// between.
 #[tokio::test(flavor = "multi_thread")]
-async fn state_without_any_write_ahead_file_is_opened_all_the_same() {
+async fn state_without_a_write_ahead_file_can_be_opened() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     open(path).close().await.unwrap();
@@ -245,9 +245,9 @@ async fn state_without_any_write_ahead_file_is_opened_all_the_same() {
     for file in files_of(&state, "log") {
         fs::remove_file(file).unwrap();
     }
-    assert!(StillBooks::open(path).unwrap().is_some());
+    assert!(OfflineLedger::open(path).unwrap().is_some());
     let store = open(path);
-    apply_usual(&store, 0..2).await;
+    apply_samples(&store, 0..2).await;
     store.close().await.unwrap();
     let store = open(path);
     assert_eq!(store.reader().status().applied_index, Some(1));

@@ -14,7 +14,7 @@ use raftpool_store::{Fault, Store, Vote};
 
 /// A disk whose `fsync` waits for a gate, and whose writes fail on demand.
 #[derive(Default)]
-struct Disk {
+struct FaultyDisk {
     closed: Mutex<bool>,
     opened: Condvar,
     writes: AtomicU64,
@@ -24,7 +24,7 @@ struct Disk {
     fail_state: AtomicBool,
 }
 
-impl Disk {
+impl FaultyDisk {
     fn set_closed(&self, closed: bool) {
         *self.closed.lock().unwrap() = closed;
         self.opened.notify_all();
@@ -38,7 +38,7 @@ impl Disk {
     }
 }
 
-impl Fault for Disk {
+impl Fault for FaultyDisk {
     fn before_log_write(&self) -> io::Result<()> {
         self.writes.fetch_add(1, Ordering::SeqCst);
         Self::fail(&self.fail_write)
@@ -56,20 +56,20 @@ impl Fault for Disk {
     }
 }
 
-struct Bench {
+struct Fixture {
     store: Store,
-    disk: Arc<Disk>,
+    disk: Arc<FaultyDisk>,
     fatal: Arc<Mutex<Vec<String>>>,
 }
 
-fn bench(directory: &Path) -> Bench {
-    let disk = Arc::new(Disk::default());
+fn fixture(directory: &Path) -> Fixture {
+    let disk = Arc::new(FaultyDisk::default());
     let fatal: Arc<Mutex<Vec<String>>> = Arc::default();
-    let told = fatal.clone();
-    let on_fatal = move |reason: &str| told.lock().unwrap().push(reason.to_owned());
+    let reasons = fatal.clone();
+    let on_fatal = move |reason: &str| reasons.lock().unwrap().push(reason.to_owned());
     let mut options = options_with(directory, Arc::new(on_fatal));
     options.fault = Some(disk.clone());
-    Bench { store: Store::open(&options).unwrap(), disk, fatal }
+    Fixture { store: Store::open(&options).unwrap(), disk, fatal }
 }
 
 async fn is_ready<F: Future + Unpin>(future: &mut F) -> bool {
@@ -79,7 +79,7 @@ async fn is_ready<F: Future + Unpin>(future: &mut F) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
     let directory = tempfile::tempdir().unwrap();
-    let Bench { store, disk, .. } = bench(directory.path());
+    let Fixture { store, disk, .. } = fixture(directory.path());
     let mut log = store.log();
     disk.set_closed(true);
     let mut durable = Vec::new();
@@ -116,12 +116,12 @@ async fn append_is_readable_at_once_but_acknowledged_only_after_the_sync() {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
     let directory = tempfile::tempdir().unwrap();
-    let Bench { store, disk, fatal } = bench(directory.path());
+    let Fixture { store, disk, fatal } = fixture(directory.path());
     let mut log = store.log();
     append_durably(&mut log, vec![blank(1, 0)]).await;
     disk.fail_sync.store(true, Ordering::SeqCst);
-    let refused = append(&mut log, vec![blank(1, 1)]).await.unwrap().await.unwrap_err();
-    assert!(refused.to_string().contains("no space left"), "{refused}");
+    let error = append(&mut log, vec![blank(1, 1)]).await.unwrap().await.unwrap_err();
+    assert!(error.to_string().contains("no space left"), "{error}");
     // The disk has recovered, but may have lost data, so a restart is required.
     disk.fail_sync.store(false, Ordering::SeqCst);
     let later = append(&mut log, vec![blank(1, 2)]).await;
@@ -132,7 +132,7 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
     drop(log);
     store.close().await.unwrap();
 
-    let store = bench(directory.path()).store;
+    let store = fixture(directory.path()).store;
     let mut log = store.log();
     let last = log.get_log_state().await.unwrap().last_log_id.unwrap().index();
     assert!(last == 0 || last == 1, "the acknowledged entry is there, the other may be");
@@ -144,7 +144,7 @@ async fn failed_sync_acknowledges_nothing_and_stops_the_store() {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_write_acknowledges_nothing_and_stops_the_store() {
     let directory = tempfile::tempdir().unwrap();
-    let Bench { store, disk, fatal } = bench(directory.path());
+    let Fixture { store, disk, fatal } = fixture(directory.path());
     let mut log = store.log();
     disk.fail_write.store(true, Ordering::SeqCst);
     let durable = append(&mut log, vec![blank(1, 0)]).await.unwrap();
@@ -157,7 +157,7 @@ async fn failed_write_acknowledges_nothing_and_stops_the_store() {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_write_of_the_state_changes_nothing_and_stops_the_store() {
     let directory = tempfile::tempdir().unwrap();
-    let Bench { store, disk, fatal } = bench(directory.path());
+    let Fixture { store, disk, fatal } = fixture(directory.path());
     try_apply(&store, [blank(1, 0)]).await.unwrap();
     disk.fail_state.store(true, Ordering::SeqCst);
     assert!(try_apply(&store, [command(1, 1, "second")]).await.is_err());
@@ -171,9 +171,9 @@ async fn failed_write_of_the_state_changes_nothing_and_stops_the_store() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn append_that_would_leave_a_hole_is_refused() {
+async fn append_that_would_leave_a_gap_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
-    let Bench { store, fatal, .. } = bench(directory.path());
+    let Fixture { store, fatal, .. } = fixture(directory.path());
     let mut log = store.log();
     append_durably(&mut log, vec![blank(1, 0), blank(1, 1)]).await;
     assert!(append(&mut log, vec![blank(1, 3)]).await.is_err());

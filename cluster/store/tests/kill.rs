@@ -26,13 +26,13 @@ struct Acknowledged {
 }
 
 impl Acknowledged {
-    fn note(&mut self, line: &str) {
+    fn record_line(&mut self, line: &str) {
         // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
-        let mut words = line.split(' ');
-        let (Some(kind), Some(Ok(number))) = (words.next(), words.next().map(str::parse)) else {
+        let mut fields = line.split(' ');
+        let (Some(kind), Some(Ok(number))) = (fields.next(), fields.next().map(str::parse)) else {
             return;
         };
         match kind {
@@ -58,7 +58,12 @@ fn killed_process_loses_nothing_it_acknowledged() {
 }
 
 /// Runs a child until it has reported `lines` appends, kills it, and records all of its reports.
-fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut Acknowledged) {
+fn kill_after(
+    lines: usize,
+    directory: &Path,
+    random: &mut StdRng,
+    acknowledged: &mut Acknowledged,
+) {
     let mut child: Child = Command::new(std::env::current_exe().unwrap())
         .args([
             "--exact",
@@ -72,12 +77,12 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
         .spawn()
         .unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap()).lines();
-    let mut told = 0;
+    let mut appended = 0;
     loop {
         let line = output.next().expect("the child goes on until it is killed").unwrap();
-        noted.note(&line);
-        told += usize::from(line.starts_with("appended"));
-        if told >= lines && (told > 0 || line.starts_with("opening")) {
+        acknowledged.record_line(&line);
+        appended += usize::from(line.starts_with("appended"));
+        if appended >= lines && (appended > 0 || line.starts_with("opening")) {
             break;
         }
     }
@@ -87,7 +92,7 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
     child.kill().unwrap();
     child.wait().unwrap();
     // Lines that are still in the pipe are acknowledgements too.
-    output.map_while(Result::ok).for_each(|line| noted.note(&line));
+    output.map_while(Result::ok).for_each(|line| acknowledged.record_line(&line));
 }
 
 async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
@@ -124,10 +129,10 @@ fn child_appends_until_it_is_killed() {
     let seed = std::env::var(CHILD_SEED).unwrap().parse().unwrap();
     // End the line that the test harness started.
     println!();
-    TypeConfig::run(append_for_ever(Path::new(&directory), StdRng::seed_from_u64(seed)));
+    TypeConfig::run(append_forever(Path::new(&directory), StdRng::seed_from_u64(seed)));
 }
 
-fn tell(kind: &str, number: u64) {
+fn report(kind: &str, number: u64) {
     // Write each line in one call, bypassing the harness's capture, because the parent reads whole
     // lines.
     let line = format!("{kind} {number}.\n");
@@ -135,8 +140,8 @@ fn tell(kind: &str, number: u64) {
     std::io::stdout().lock().flush().unwrap();
 }
 
-async fn append_for_ever(directory: &Path, mut random: StdRng) {
-    tell("opening", 0);
+async fn append_forever(directory: &Path, mut random: StdRng) {
+    report("opening", 0);
     let mut log = open(directory).log();
     let state = log.get_log_state().await.unwrap();
     let mut next = state.last_log_id.map_or(0, |last| last.index() + 1);
@@ -150,7 +155,7 @@ async fn append_for_ever(directory: &Path, mut random: StdRng) {
         let last = next - 1;
         running.push(async move {
             durable.await.unwrap();
-            tell("appended", last);
+            report("appended", last);
         });
         while running.len() > 8 {
             running.next().await;
@@ -159,12 +164,12 @@ async fn append_for_ever(directory: &Path, mut random: StdRng) {
             0 => {
                 term += 1;
                 log.save_vote(&Vote::new(term, 1)).await.unwrap();
-                tell("voted", term);
+                report("voted", term);
             }
             1 if next > purged + 100 => {
                 purged = next - 50;
                 log.purge(log_id(1, purged)).await.unwrap();
-                tell("purged", purged);
+                report("purged", purged);
             }
             _ => {}
         }

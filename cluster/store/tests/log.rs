@@ -13,7 +13,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
 /// Opens a store that keeps almost no entries in memory.
-fn open_without_memory(directory: &Path) -> Store {
+fn open_with_small_tail(directory: &Path) -> Store {
     let mut options = options(directory);
     options.tail_bytes_max = 500;
     Store::open(&options).unwrap()
@@ -24,9 +24,9 @@ fn index_of(entry: &Entry) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn stream_crosses_from_disk_to_memory_without_a_seam() {
+async fn stream_is_contiguous_across_disk_and_memory() {
     let directory = tempfile::tempdir().unwrap();
-    let store = open_without_memory(directory.path());
+    let store = open_with_small_tail(directory.path());
     let mut log = store.log();
     for first in (0..1_000).step_by(100) {
         let entries = (first..first + 100).map(|index| command(1, index, "x")).collect();
@@ -42,9 +42,9 @@ async fn stream_crosses_from_disk_to_memory_without_a_seam() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn limited_read_returns_some_entries_but_never_a_hole() {
+async fn limited_read_is_non_empty_and_has_no_gap() {
     let directory = tempfile::tempdir().unwrap();
-    let store = open_without_memory(directory.path());
+    let store = open_with_small_tail(directory.path());
     let mut log = store.log();
     let large = "x".repeat(700 << 10);
     let entries = (0..6).map(|index| command(1, index, &large)).collect();
@@ -60,11 +60,11 @@ async fn limited_read_returns_some_entries_but_never_a_hole() {
 }
 
 #[test]
-fn readers_see_no_hole_and_no_old_entry_while_the_log_changes() {
+fn readers_see_no_gap_or_stale_entry_while_the_log_changes() {
     let seed = seed();
     TypeConfig::run(async move {
         let directory = tempfile::tempdir().unwrap();
-        let store = open_without_memory(directory.path());
+        let store = open_with_small_tail(directory.path());
         let mut log = store.log();
         let done = Arc::new(AtomicBool::new(false));
         let mut readers = Vec::new();

@@ -8,10 +8,10 @@ use std::path::Path;
 
 use crate::common::*;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
-use raftpool_store::{Entry, Founding, Store, found_anew};
+use raftpool_store::{Bootstrap, Entry, Store, bootstrap_new_cluster};
 
 /// Number of entries that survive in the older file.
-const LEFT: u64 = 40;
+const SURVIVING: u64 = 40;
 
 /// Returns a large entry, so that a few fill the memtable and start a new write-ahead file.
 fn entry(index: u64) -> Entry {
@@ -25,7 +25,7 @@ fn entry(index: u64) -> Entry {
 /// Writes entries starting at [`SURVIVING`] until `database`, a directory under `root`, has some of
 /// them in a new write-ahead file. Then adds that file to the earlier `copy`. Returns the index
 /// after the last entry written.
-async fn cut_the_power(
+async fn simulate_power_cut(
     store: &Store,
     root: &Path,
     copy: &Path,
@@ -33,7 +33,7 @@ async fn cut_the_power(
     mut write: impl AsyncFnMut(&Store, Entry),
 ) -> u64 {
     let known = files_of(&root.join(database), "log");
-    let mut next = LEFT;
+    let mut next = SURVIVING;
     let newer = loop {
         write(store, entry(next)).await;
         next += 1;
@@ -57,23 +57,23 @@ async fn apply(store: &Store, entry: Entry) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn state_without_the_end_of_an_older_write_ahead_file_goes_back_to_before_it() {
+async fn state_rolls_back_to_the_end_of_a_truncated_older_wal() {
     let root = tempfile::tempdir().unwrap();
     let (directory, copy) = (root.path().join("a"), root.path().join("b"));
     let store = open(&directory);
-    for index in 0..LEFT {
+    for index in 0..SURVIVING {
         apply(&store, entry(index)).await;
     }
     copy_directory(&directory, &copy);
     let expected = contents(&store.reader());
     let database = "state/gen-00000001";
-    let next = cut_the_power(&store, &directory, &copy, database, apply).await;
+    let next = simulate_power_cut(&store, &directory, &copy, database, apply).await;
     store.close().await.unwrap();
 
     let store = open(&copy);
     assert_eq!(contents(&store.reader()), expected);
     // Replaying the missing entries from the log restores the same state.
-    for index in LEFT..next {
+    for index in SURVIVING..next {
         apply(&store, entry(index)).await;
     }
     let again = contents(&store.reader());
@@ -90,32 +90,32 @@ async fn write(store: &Store, entry: Entry) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn log_without_the_end_of_an_older_write_ahead_file_ends_before_it_and_goes_on() {
+async fn log_resumes_at_the_end_of_a_truncated_older_wal() {
     let root = tempfile::tempdir().unwrap();
     let (directory, copy) = (root.path().join("a"), root.path().join("b"));
     let store = open(&directory);
-    for index in 0..LEFT {
+    for index in 0..SURVIVING {
         write(&store, entry(index)).await;
     }
     copy_directory(&directory, &copy);
-    cut_the_power(&store, &directory, &copy, "raft", write).await;
+    simulate_power_cut(&store, &directory, &copy, "raft", write).await;
     store.close().await.unwrap();
 
     let store = open(&copy);
     let mut log = store.log();
     let last = log.get_log_state().await.unwrap().last_log_id.unwrap();
-    assert_eq!(last.index(), LEFT - 1);
+    assert_eq!(last.index(), SURVIVING - 1);
     assert_eq!(log.read_committed().await.unwrap(), Some(last));
-    write(&store, entry(LEFT)).await;
+    write(&store, entry(SURVIVING)).await;
     let entries = log.try_get_log_entries(..).await.unwrap();
-    assert_eq!(entries, (0..=LEFT).map(entry).collect::<Vec<_>>());
+    assert_eq!(entries, (0..=SURVIVING).map(entry).collect::<Vec<_>>());
     drop(log);
     store.close().await.unwrap();
 }
 
 /// The state includes committed entries that this node's log has lost.
 #[tokio::test(flavor = "multi_thread")]
-async fn cluster_founded_anew_on_a_state_that_is_ahead_of_its_log_keeps_its_first_entries() {
+async fn bootstrap_keeps_initial_entries_when_state_is_ahead_of_log() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     for index in 0..10 {
@@ -130,11 +130,11 @@ async fn cluster_founded_anew_on_a_state_that_is_ahead_of_its_log_keeps_its_firs
 
     let mut options = crate::common::options(directory.path());
     options.identity.cluster_id = [0xc2; 16];
-    let founding = Founding {
+    let bootstrap = Bootstrap {
         peer_address: String::new(),
         commands: vec![raftpool_ledger::command::Command::default()],
     };
-    found_anew(&options, &founding, crate::common::IDENTITY.cluster_id).unwrap();
+    bootstrap_new_cluster(&options, &bootstrap, crate::common::IDENTITY.cluster_id).unwrap();
     let store = Store::open(&options).unwrap();
     let entries = store.log().try_get_log_entries(..).await.unwrap();
     let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();

@@ -8,7 +8,7 @@ use crate::common::*;
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use raftpool_ledger::state::Overlay;
-use raftpool_ledger::testing::spoil;
+use raftpool_ledger::testing::corrupt_digest;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Outcome, StateError, StateRead};
 use raftpool_store::{BackupRequest, Fault, SnapshotFiles, StateReader, Store};
@@ -42,12 +42,12 @@ fn all_pairs(reader: &StateReader) -> Vec<(Vec<u8>, Vec<u8>)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn applied_entries_are_there_after_reopening() {
+async fn applied_entries_survive_reopening() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     try_apply(&store, [blank(1, 0)]).await.unwrap();
     // More entries than fit into one chunk.
-    apply_usual(&store, 1..600).await;
+    apply_samples(&store, 1..600).await;
     let before = contents(&store.reader());
     assert_eq!((before.0, before.2.as_deref()), (599, Some("reason 599")));
     let pairs = all_pairs(&store.reader());
@@ -61,13 +61,13 @@ async fn applied_entries_are_there_after_reopening() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn skipped_or_repeated_entry_is_refused() {
+async fn skipped_or_repeated_entry_is_rejected() {
     for index in [2, 3, 5] {
         let directory = tempfile::tempdir().unwrap();
         let mut options = options(directory.path());
         options.on_fatal = Arc::new(|_| {});
         let store = Store::open(&options).unwrap();
-        apply_usual(&store, 0..4).await;
+        apply_samples(&store, 0..4).await;
         let entry = command(1, index, "x");
         assert!(try_apply(&store, [entry]).await.is_err(), "{index}");
         store.close().await.unwrap();
@@ -75,10 +75,10 @@ async fn skipped_or_repeated_entry_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn query_sees_one_moment_while_entries_are_applied() {
+async fn query_sees_a_consistent_view_while_entries_are_applied() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let reader = store.reader();
     let mut applied = reader.applied();
     let (go, wait) = std::sync::mpsc::channel::<()>();
@@ -97,7 +97,7 @@ async fn query_sees_one_moment_while_entries_are_applied() {
         (index.unwrap(), reasons)
     });
     begins.await.unwrap();
-    apply_usual(&store, 5..9).await;
+    apply_samples(&store, 5..9).await;
     applied.wait_for(|index| *index == Some(8)).await.unwrap();
     go.send(()).unwrap();
     let (index, reasons) = query.join().unwrap();
@@ -110,13 +110,13 @@ async fn query_sees_one_moment_while_entries_are_applied() {
 async fn snapshot_carries_the_state_to_another_node() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (source, target) = (open(from.path()), open(to.path()));
-    apply_usual(&source, 0..300).await;
+    apply_samples(&source, 0..300).await;
     // Apply one at a time, so that the writer's cache holds records from before the snapshot.
     for index in 0..5 {
-        apply_usual(&target, index..index + 1).await;
+        apply_samples(&target, index..index + 1).await;
     }
     let taken = snapshot(&source).await;
-    apply_usual(&source, 300..310).await;
+    apply_samples(&source, 300..310).await;
     let reader = target.reader();
     install(&target, &taken).await.unwrap();
     assert_eq!(contents(&reader).0, 299);
@@ -126,7 +126,7 @@ async fn snapshot_carries_the_state_to_another_node() {
     assert!(kept.snapshot.path().starts_with(to.path()));
     drop(kept);
     // Both stores continue to the same state.
-    apply_usual(&target, 300..310).await;
+    apply_samples(&target, 300..310).await;
     assert_eq!(all_pairs(&reader), all_pairs(&source.reader()));
     let expected = contents(&reader);
     drop(reader);
@@ -139,24 +139,24 @@ async fn snapshot_carries_the_state_to_another_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_came_of_a_command_is_known_when_it_is_applied_and_not_behind_a_snapshot_or_restart() {
+async fn outcome_is_known_after_apply_but_not_after_snapshot_or_restart() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (source, target) = (open(from.path()), open(to.path()));
-    apply_usual(&source, 0..300).await;
+    apply_samples(&source, 0..300).await;
     let reader = source.reader();
     assert_eq!(reader.outcome(0, 1), None, "it is no command");
     assert_eq!(reader.outcome(1, 1), Some(Outcome::Done));
     assert_eq!(reader.outcome(299, 1), Some(Outcome::Done));
     assert_eq!(reader.outcome(299, 2), None, "nobody wrote that");
 
-    apply_usual(&target, 0..3).await;
+    apply_samples(&target, 0..3).await;
     let taken = snapshot(&source).await;
     install(&target, &taken).await.unwrap();
     let reader = target.reader();
     assert_eq!(*reader.applied().borrow(), Some(299));
     assert_eq!(reader.outcome(2, 1), Some(Outcome::Done));
     assert_eq!(reader.outcome(299, 1), None);
-    apply_usual(&target, 300..301).await;
+    apply_samples(&target, 300..301).await;
     assert_eq!(reader.outcome(300, 1), Some(Outcome::Done));
     drop(reader);
     target.close().await.unwrap();
@@ -166,35 +166,35 @@ async fn what_came_of_a_command_is_known_when_it_is_applied_and_not_behind_a_sna
 /// RocksDB copies several column families during writes, and the position must still match the
 /// ledger.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_copied_beside_the_writer_is_of_one_moment() {
+async fn backup_during_writes_is_consistent() {
     let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let store = open(data.path());
     let reader = store.reader();
-    apply_usual(&store, 0..2).await;
+    apply_samples(&store, 0..2).await;
     let (copier, progress) = (store.state(), store.reader());
     let directory = backups.path().to_owned();
     let copying = std::thread::spawn(move || {
-        let copies = (0..8).map(|made_at_ms| {
+        let copies = (0..8).map(|created_at_ms| {
             let request = BackupRequest {
                 directory: directory.clone(),
-                made_at_ms,
+                created_at_ms,
                 program: "test".to_owned(),
                 kept_max: 1,
                 attachments: Vec::new(),
             };
-            let made = copier.back_up(&request).unwrap().info.unwrap();
+            let info = copier.back_up(&request).unwrap().info.unwrap();
             // A stalled writer must not leave all copies at one index.
-            while progress.status().applied_index <= Some(made.index) {
+            while progress.status().applied_index <= Some(info.index) {
                 std::thread::yield_now();
             }
-            (made.index, made.digest)
+            (info.index, info.digest)
         });
         copies.collect::<Vec<_>>()
     });
     let mut digests = BTreeMap::from([(1, contents(&reader).1)]);
     let mut next = 2;
     while !copying.is_finished() {
-        apply_usual(&store, next..next + 1).await;
+        apply_samples(&store, next..next + 1).await;
         digests.insert(next, contents(&reader).1);
         next += 1;
     }
@@ -214,22 +214,22 @@ fn digests(reader: &StateReader) -> BTreeMap<u64, [u8; 32]> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
+async fn checkpoint_digest_is_independent_of_chunking() {
     let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (first, second) = (open(one.path()), open(two.path()));
-    apply_usual(&first, 0..300).await;
+    apply_samples(&first, 0..300).await;
     for (start, end) in [(0, 1), (1, 64), (64, 65), (65, 129)] {
-        apply_usual(&second, start..end).await;
+        apply_samples(&second, start..end).await;
     }
     let reader = second.reader();
     assert_eq!(digests(&reader).into_keys().collect::<Vec<_>>(), [0, 64, 128]);
     assert_eq!(digests(&reader)[&128], contents(&reader).1);
     for index in 129..300 {
-        apply_usual(&second, index..index + 1).await;
+        apply_samples(&second, index..index + 1).await;
     }
     assert_eq!(digests(&reader), digests(&first.reader()));
     // A blank entry changes nothing but still gets a checkpoint.
-    apply_usual(&second, 300..320).await;
+    apply_samples(&second, 300..320).await;
     try_apply(&second, [blank(1, 320)]).await.unwrap();
     assert_eq!(digests(&reader)[&320], contents(&reader).1);
     drop(reader);
@@ -237,50 +237,50 @@ async fn checkpoint_has_the_digest_of_its_index_however_the_entries_come() {
 
     let second = open(two.path());
     assert_eq!(digests(&second.reader()), BTreeMap::new());
-    apply_usual(&first, 300..320).await;
+    apply_samples(&first, 300..320).await;
     try_apply(&first, [blank(1, 320)]).await.unwrap();
     for store in [&first, &second] {
-        apply_usual(store, 321..390).await;
+        apply_samples(store, 321..390).await;
     }
     assert_eq!(digests(&second.reader())[&384], digests(&first.reader())[&384]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn checkpoints_above_an_installed_snapshot_are_forgotten() {
+async fn checkpoints_above_an_installed_snapshot_are_dropped() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (source, target) = (open(from.path()), open(to.path()));
-    apply_usual(&source, 0..100).await;
-    apply_usual(&target, 0..200).await;
+    apply_samples(&source, 0..100).await;
+    apply_samples(&target, 0..200).await;
     let taken = snapshot(&source).await;
     install(&target, &taken).await.unwrap();
     let kept = digests(&target.reader());
     assert_eq!(kept.into_keys().collect::<Vec<_>>(), [0, 64]);
-    apply_usual(&source, 100..150).await;
-    apply_usual(&target, 100..150).await;
+    apply_samples(&source, 100..150).await;
+    apply_samples(&target, 100..150).await;
     assert_eq!(digests(&target.reader()), digests(&source.reader()));
 }
 
 /// Corrupts the state when the entry at the given index is applied.
-struct Spoils(u64);
+struct CorruptAt(u64);
 
-impl Fault for Spoils {
+impl Fault for CorruptAt {
     fn after_apply(&self, index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
         match index == self.0 {
-            true => spoil(state),
+            true => corrupt_digest(state),
             false => Ok(()),
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn spoiled_ledger_has_another_digest_from_then_on_and_after_reopening() {
+async fn corrupt_ledger_keeps_a_different_digest_after_reopening() {
     let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let right = open(one.path());
     let mut options = options(two.path());
-    options.fault = Some(Arc::new(Spoils(70)));
+    options.fault = Some(Arc::new(CorruptAt(70)));
     let wrong = Store::open(&options).unwrap();
     for store in [&right, &wrong] {
-        apply_usual(store, 0..130).await;
+        apply_samples(store, 0..130).await;
     }
     let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
     assert_eq!(found[&64], expected[&64]);
@@ -288,17 +288,17 @@ async fn spoiled_ledger_has_another_digest_from_then_on_and_after_reopening() {
     wrong.close().await.unwrap();
     let wrong = open(two.path());
     for store in [&right, &wrong] {
-        apply_usual(store, 130..200).await;
+        apply_samples(store, 130..200).await;
     }
     let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
     assert_ne!(found[&192], expected[&192]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
+async fn corrupt_snapshot_is_rejected_and_the_state_is_unchanged() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let source = open(from.path());
-    apply_usual(&source, 0..50).await;
+    apply_samples(&source, 0..50).await;
     let taken = snapshot(&source).await;
     let table = files_of(taken.path(), "sst").remove(0);
     let mut bytes = fs::read(&table).unwrap();
@@ -310,7 +310,7 @@ async fn snapshot_with_a_damaged_file_is_refused_and_the_state_stays() {
     let mut options = options(to.path());
     options.on_fatal = Arc::new(|_| {});
     let target = Store::open(&options).unwrap();
-    apply_usual(&target, 0..3).await;
+    apply_samples(&target, 0..3).await;
     let before = all_pairs(&target.reader());
     let error = install(&target, &taken).await.unwrap_err();
     assert!(error.to_string().contains("does not match the manifest"), "{error}");
@@ -322,7 +322,7 @@ async fn newest_snapshots_are_kept_and_unfinished_ones_removed() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     for round in 0..4 {
-        apply_usual(&store, round * 10..(round + 1) * 10).await;
+        apply_samples(&store, round * 10..(round + 1) * 10).await;
         snapshot(&store).await;
     }
     store.close().await.unwrap();

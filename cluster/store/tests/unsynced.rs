@@ -37,7 +37,7 @@ fn open_with(directory: &Path, loses_unsynced: bool) -> Store {
 
 /// Appends entries, votes in `term` and applies the entries, waiting for each acknowledgement.
 async fn write(store: &Store, range: std::ops::Range<u64>, term: u64) {
-    let entries: Vec<_> = range.map(usual_entry).collect();
+    let entries: Vec<_> = range.map(sample_entry).collect();
     let mut log = store.log();
     append_durably(&mut log, entries.clone()).await;
     log.save_vote(&Vote::new(term, 1)).await.unwrap();
@@ -45,7 +45,7 @@ async fn write(store: &Store, range: std::ops::Range<u64>, term: u64) {
 }
 
 /// Reopens the store and returns the last log index, the vote's term and the applied index.
-async fn found(directory: &Path) -> (u64, u64, u64) {
+async fn recovered(directory: &Path) -> (u64, u64, u64) {
     let store = open(directory);
     let mut log = store.log();
     let last = log.get_log_state().await.unwrap().last_log_id.unwrap();
@@ -72,7 +72,7 @@ fn expected(loses_unsynced: bool) -> (u64, u64, u64) {
 }
 
 #[test]
-fn aborted_process_loses_what_it_acknowledged_only_with_a_disk_that_loses() {
+fn abort_loses_acknowledged_writes_only_on_a_lossy_disk() {
     for loses_unsynced in [false, true] {
         let directory = tempfile::tempdir().unwrap();
         TypeConfig::run(prepare(directory.path()));
@@ -84,7 +84,7 @@ fn aborted_process_loses_what_it_acknowledged_only_with_a_disk_that_loses() {
             .unwrap();
         let is_aborted = ended.status.signal().is_some();
         assert!(is_aborted, "{}", String::from_utf8_lossy(&ended.stdout));
-        let found = TypeConfig::run(found(directory.path()));
+        let found = TypeConfig::run(recovered(directory.path()));
         assert_eq!(found, expected(loses_unsynced));
     }
 }
@@ -104,7 +104,7 @@ fn child_writes_and_aborts() {
 }
 
 #[test]
-fn closing_does_not_save_what_was_not_synced() {
+fn closing_does_not_persist_unsynced_writes() {
     TypeConfig::run(async {
         for loses_unsynced in [false, true] {
             let root = tempfile::tempdir().unwrap();
@@ -116,7 +116,7 @@ fn closing_does_not_save_what_was_not_synced() {
             // This process still buffers the unwritten data. The copy has only the data that
             // reached the OS.
             copy_directory(&directory, &copy);
-            assert_eq!(found(&copy).await, expected(loses_unsynced));
+            assert_eq!(recovered(&copy).await, expected(loses_unsynced));
         }
     });
 }

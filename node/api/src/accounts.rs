@@ -11,7 +11,6 @@
 mod addresses;
 mod caller;
 mod client;
-mod desk;
 mod factors;
 mod hashing;
 mod incentives;
@@ -22,19 +21,20 @@ mod payee_signature;
 mod payout_methods;
 mod profile;
 mod proof;
+mod request;
 mod reset;
 mod sales;
 pub(crate) mod sealing;
 mod securing;
+mod service;
 mod sessions;
-mod visit;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::DefaultBodyLimit;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
-use raftpool_ledger::users::user_name;
+use raftpool_ledger::users::normalize_user_name;
 use raftpool_secrets::{Keyring, Purpose, password};
 use sha2::{Digest, Sha256};
 use utoipa_axum::router::OpenApiRouter;
@@ -43,14 +43,14 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::gateways::GatewayAccess;
 use crate::issuer::TokenIssuer;
-use crate::notices::Courier;
+use crate::notifications::DirectSender;
 use crate::problem::Problem;
 use hashing::Hashing;
 
 pub(crate) use caller::Caller;
-pub(crate) use desk::{Desk, Entrance, key_missing, refusal};
-pub use sealing::is_key_right;
-pub(crate) use visit::Visit;
+pub(crate) use request::AccountRequest;
+pub use sealing::is_key_correct;
+pub(crate) use service::{ListenerKind, UserService, key_missing, rejection_problem};
 
 /// Prefixes of session secrets, API tokens and read-only links, in that order.
 pub const ACCOUNT_SECRET_PREFIXES: [&str; 3] = ["rpb_", "rpa_", "rpl_"];
@@ -63,7 +63,7 @@ pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
 const BODY_BYTES_MAX: usize = 16_384;
 
 /// Dependencies of accounts, in addition to those of the listener.
-pub struct AccountParts {
+pub struct AccountDeps {
     /// Encrypts values that the ledger must not store in plain text. Must be the same on every
     /// node.
     pub keys: Arc<Keyring>,
@@ -73,7 +73,7 @@ pub struct AccountParts {
     /// The pool's name in authenticator apps and passkeys. Defaults to the host name.
     pub pool_name: Option<String>,
     /// Sends confirmation, test and password reset messages.
-    pub courier: Arc<dyn Courier>,
+    pub sender: Arc<dyn DirectSender>,
     /// Onboards miners at the payment providers.
     pub gateways: Arc<dyn GatewayAccess>,
     pub registry: Registry,
@@ -96,7 +96,7 @@ pub enum AccountsError {
 /// dropped.
 #[derive(Clone)]
 pub struct Accounts {
-    parts: Arc<AccountParts>,
+    deps: Arc<AccountDeps>,
     hashing: Hashing,
     logins: IntCounterVec,
     key_check: Arc<sealing::KeyCheck>,
@@ -104,23 +104,23 @@ pub struct Accounts {
 
 impl Accounts {
     /// Starts the password hashing thread and registers the metrics. Call once per node.
-    pub fn start(parts: AccountParts) -> Result<Self, AccountsError> {
-        let (logins, hashes) = metrics(&parts.registry).map_err(AccountsError::RegisterMetrics)?;
+    pub fn start(deps: AccountDeps) -> Result<Self, AccountsError> {
+        let (logins, hashes) = metrics(&deps.registry).map_err(AccountsError::RegisterMetrics)?;
         Ok(Self {
-            hashing: Hashing::start(parts.hashing_nice, hashes).map_err(AccountsError::Thread)?,
-            parts: Arc::new(parts),
+            hashing: Hashing::start(deps.hashing_nice, hashes).map_err(AccountsError::Thread)?,
+            deps: Arc::new(deps),
             logins,
             key_check: Arc::default(),
         })
     }
 
-    pub(crate) fn courier(&self) -> &Arc<dyn Courier> {
-        &self.parts.courier
+    pub(crate) fn sender(&self) -> &Arc<dyn DirectSender> {
+        &self.deps.sender
     }
 
     /// Returns the base URL of links, without a trailing slash.
     pub(crate) fn site_url(&self) -> Option<&str> {
-        let url = self.parts.site_url.as_deref()?;
+        let url = self.deps.site_url.as_deref()?;
         Some(url.trim_end_matches('/'))
     }
 
@@ -135,21 +135,21 @@ impl Accounts {
         password::check(typed, name).map_err(|weakness| bad_field("password", weakness))?;
         let (typed, salt) = (typed.to_owned(), first_bytes(issuer.random()));
         let hash = self.hashing.run(move |hasher| hasher.hash(&typed, &salt));
-        let (hash, keys) = (hash.await?, &self.parts.keys);
+        let (hash, keys) = (hash.await?, &self.deps.keys);
         Ok(keys.seal(Purpose::PASSWORD, &user.to_be_bytes(), &hash, issuer.random()))
     }
 }
 
 /// Returns whether `path` is an account endpoint. Other sites may neither call these nor read their
 /// responses.
-pub(crate) fn is_theirs(path: &str) -> bool {
+pub(crate) fn is_account_path(path: &str) -> bool {
     let rest = path.strip_prefix("/api/v1/account");
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Returns the canonical form of an account name.
-pub(crate) fn name_of(typed: &str) -> Result<String, Problem> {
-    user_name(typed).map_err(|rejection| refusal(&rejection))
+pub(crate) fn canonical_name(typed: &str) -> Result<String, Problem> {
+    normalize_user_name(typed).map_err(|rejection| rejection_problem(&rejection))
 }
 
 /// Returns a random non-zero ID, as the ledger requires.
@@ -185,11 +185,11 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(reset::ask_reset_mail))
         .routes(routes!(reset::reset_password))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .merge(entrance())
+        .merge(login_routes())
 }
 
 /// Returns the routes that the panel's listener also serves: login, factors and sessions.
-pub(crate) fn entrance<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
+pub(crate) fn login_routes<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
     OpenApiRouter::new()
         .routes(routes!(profile::account_service))
         .routes(routes!(profile::account))
@@ -235,5 +235,5 @@ fn short_id(bytes: &[u8]) -> u64 {
 
 fn first_bytes<const N: usize>(bytes: [u8; 32]) -> [u8; N] {
     const { assert!(N <= 32) };
-    std::array::from_fn(|place| bytes[place])
+    std::array::from_fn(|index| bytes[index])
 }

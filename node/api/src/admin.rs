@@ -11,7 +11,6 @@
 mod backups;
 mod bans;
 mod body;
-mod books;
 mod branding;
 mod changes;
 mod credited;
@@ -24,6 +23,7 @@ mod gateways;
 mod import;
 mod impose;
 pub(crate) mod invitations;
+mod ledger;
 mod members;
 mod miners;
 pub(crate) mod overview;
@@ -54,12 +54,12 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::coins::by_coin;
-use crate::server::serving::{Patience, end_all, serve};
+use crate::server::serving::{ConnectionTimeouts, drain_connections, serve};
 use socket::Socket;
 
 pub(crate) use changes::{Admin, Peer};
-pub use changes::{AdminCoinParts, AdminParts};
-pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
+pub use changes::{AdminCoinDeps, AdminDeps};
+pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed, resources};
 pub use socket::AdminError;
 pub use verify::Verifier;
 
@@ -69,7 +69,7 @@ const CONNECTIONS_MAX: usize = 32;
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// Maximum time that shutdown waits for requests in progress.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
-const PATIENCE: Patience = Patience {
+const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
@@ -92,7 +92,7 @@ impl AdminServer {
     /// Fails if the directory does not exist, or if the path is too long for a socket, is used by
     /// another file or a running process, or cannot be made private. Also fails if the first coin
     /// is not the default coin.
-    pub async fn start(path: &Path, parts: AdminParts) -> Result<Self, AdminError> {
+    pub async fn start(path: &Path, parts: AdminDeps) -> Result<Self, AdminError> {
         let admins = Admin::for_each_coin(parts);
         let default = admins.first().filter(|admin| admin.coin_id.is_default());
         let coins = Arc::clone(&default.ok_or(AdminError::NoDefaultCoin)?.coins);
@@ -134,11 +134,11 @@ async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<boo
         };
         match accepted {
             Ok((stream, _)) if tasks.len() < CONNECTIONS_MAX => {
-                let Some(peer) = admitted(&stream, &socket) else {
+                let Some(peer) = authorize_peer(&stream, &socket) else {
                     continue;
                 };
                 let router = router.clone().layer(Extension(peer));
-                tasks.spawn(serve(stream, None, router, PATIENCE, stopped.clone()));
+                tasks.spawn(serve(stream, None, router, TIMEOUTS, stopped.clone()));
             }
             Ok(_) => tracing::warn!("rejected admin socket connection: too many connections"),
             Err(error) => {
@@ -148,12 +148,12 @@ async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<boo
         }
     }
     drop(socket);
-    end_all(tasks, SHUTDOWN_TIMEOUT).await;
+    drain_connections(tasks, SHUTDOWN_TIMEOUT).await;
 }
 
 /// Admits only the socket's owner and root. The file mode enforces the same, but is set only after
 /// the socket starts accepting connections.
-fn admitted(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
+fn authorize_peer(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
     match stream.peer_cred() {
         Ok(peer) if peer.uid() == 0 || peer.uid() == socket.owner_id => {
             Some(Peer::Socket { uid: peer.uid() })

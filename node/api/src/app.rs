@@ -9,23 +9,23 @@ use raftpool_ledger::branding::Branding;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
 
-use crate::accounts::Desk;
-use crate::census::Census;
+use crate::accounts::UserService;
 use crate::coins::Coins;
 use crate::control::ClusterControl;
 use crate::dto::worker::OfflineAfter;
 use crate::events::Hub;
-use crate::facts::{About, LiveFacts};
 use crate::health::Checks;
 use crate::issuer::TokenIssuer;
-use crate::metrics::{HttpMetrics, Scraped};
+use crate::metrics::{HttpMetrics, MetricsScraper};
+use crate::miner_stats::MinerStatsCache;
+use crate::node_info::{NodeInfoSource, PoolMetadata};
 use crate::origins::Origins;
 use crate::problem::Problem;
-use crate::rates::Rates;
+use crate::rate_limit::IpRateLimiter;
 use crate::reading::Reader;
 use crate::site::Site;
-use crate::summary::PoolKept;
-use crate::weights::WeightsKept;
+use crate::summary::PoolCache;
+use crate::weights::WeightsCache;
 
 /// Maximum time that a page waits for the branding.
 const BRANDING_TIMEOUT: Duration = Duration::from_secs(1);
@@ -37,7 +37,7 @@ pub(crate) struct App {
     pub(crate) coins: Arc<Coins>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) live: Arc<dyn LiveFacts>,
+    pub(crate) live: Arc<dyn NodeInfoSource>,
     pub(crate) control: Arc<dyn ClusterControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
     pub(crate) reader: Reader,
@@ -50,21 +50,21 @@ pub(crate) struct App {
     /// Reader for page branding. Pages are not rate-limited and must not delay the API.
     pub(crate) pages: Reader,
     /// `None` if accounts are disabled.
-    pub(crate) desk: Option<Desk>,
-    pub(crate) scraped: Scraped,
+    pub(crate) account_service: Option<UserService>,
+    pub(crate) scraped: MetricsScraper,
     pub(crate) http_metrics: HttpMetrics,
     pub(crate) checks: Arc<Checks>,
     pub(crate) hub: Arc<Hub>,
     pub(crate) site: Arc<Site>,
-    pub(crate) census: Arc<Census>,
-    pub(crate) weights: Arc<WeightsKept>,
-    pub(crate) pool: Arc<PoolKept>,
+    pub(crate) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) weights: Arc<WeightsCache>,
+    pub(crate) pool: Arc<PoolCache>,
     /// `None` if rate limiting is disabled.
-    pub(crate) rates: Option<Arc<Rates>>,
+    pub(crate) rates: Option<Arc<IpRateLimiter>>,
     pub(crate) origins: Origins,
     /// Networks of the trusted reverse proxies, which report the client's address.
     pub(crate) proxies: Arc<[IpNet]>,
-    pub(crate) about: Arc<About>,
+    pub(crate) about: Arc<PoolMetadata>,
     pub(crate) request_timeout: Duration,
 }
 
@@ -92,7 +92,7 @@ impl FromRef<App> for Arc<Checks> {
     }
 }
 
-impl FromRef<App> for Scraped {
+impl FromRef<App> for MetricsScraper {
     fn from_ref(app: &App) -> Self {
         app.scraped.clone()
     }

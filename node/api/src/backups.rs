@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// A completed backup.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct BackupMade {
+pub struct CreatedBackup {
     /// Name of the backup directory.
     pub name: String,
     pub path: String,
@@ -25,5 +25,5 @@ pub trait BackupControl: Send + Sync + 'static {
     /// # Errors
     ///
     /// Returns a message for the operator if backups are not configured or the backup fails.
-    fn back_up(&self) -> BoxFuture<'_, Result<BackupMade, String>>;
+    fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>>;
 }

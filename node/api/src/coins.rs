@@ -11,9 +11,9 @@ use std::time::Duration;
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use crate::dto::coin::{CoinList, CoinSummary};
+use crate::input::shorten;
 use crate::problem::{self, Problem};
 use crate::reading::{At, Reader};
-use crate::typed::shorten;
 
 pub(crate) use routing::{Unserved, by_coin, split_page};
 
@@ -67,7 +67,7 @@ impl Coins {
     }
 
     /// Looks up a served coin by name, ignoring case.
-    async fn named(&self, name: &str, min_index: Option<u64>) -> Result<CoinId, Problem> {
+    async fn resolve(&self, name: &str, min_index: Option<u64>) -> Result<CoinId, Problem> {
         if let Some(id) = self.cached_id(name) {
             return Ok(id);
         }

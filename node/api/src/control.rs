@@ -28,7 +28,7 @@ pub trait ClusterControl: Send + Sync + 'static {
         &self,
         change: MemberChange,
         author: String,
-    ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>>;
+    ) -> BoxFuture<'_, Result<MemberChangeStatus, MemberChangeError>>;
 }
 
 /// Selects a page of a miner's connected workers, ordered by name.
@@ -52,19 +52,19 @@ pub struct Connections {
 
 /// Progress of a membership change, with a description for the operator.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum MemberChanged {
+pub enum MemberChangeStatus {
     Done(String),
     /// The first step is complete and the next one is waiting. Repeat the request to continue.
-    UnderWay(String),
+    InProgress(String),
 }
 
 /// A membership change that failed or whose outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ChangeRefusal {
+pub enum MemberChangeError {
     /// The change was rejected for the given reason.
-    Refused(String),
+    Rejected(String),
     /// No leader handled the change. It is safe to retry.
-    NotLed(String),
+    NoLeader(String),
     /// The change may still take effect. Check the cluster status.
     Unknown(String),
 }

@@ -13,17 +13,18 @@
 pub mod account;
 pub mod admin;
 pub mod archive;
+pub mod audit;
 pub mod ban;
 pub mod block;
-pub mod books;
+pub mod block_delay;
 pub mod branding;
-pub mod change;
 pub mod cluster;
 pub mod coin;
 pub mod connect;
 pub mod destination;
 pub mod drain;
 pub mod effort;
+pub mod enums;
 pub mod event;
 pub mod finance;
 pub mod gateway;
@@ -34,31 +35,30 @@ pub mod incident;
 pub mod invitation;
 pub mod journal;
 mod keys;
-pub mod lateness;
+pub mod ledger_accounts;
 pub mod miner;
 pub mod miner_admin;
-pub mod names;
 pub mod network;
 pub mod node;
-pub mod notice;
+pub mod notification;
+pub mod open_enum;
 pub mod owner;
 pub mod page;
 pub mod panel;
 pub mod payout;
+pub mod payout_rules;
 pub mod pool;
 pub mod price;
 pub mod reconcile;
 pub mod recovery;
-pub mod refusal;
+pub mod rejection;
 pub mod reward;
-pub mod rules;
 pub mod sale;
 pub mod series;
 pub mod settings;
 pub mod source;
 pub mod stray;
 pub mod token;
-pub mod word;
 pub mod worker;
 
 use std::collections::BTreeMap;
@@ -72,14 +72,14 @@ pub use page::{Page, PageBack};
 
 /// Converts the ledger's rejected share counts to a map keyed by reason name.
 pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64> {
-    let mut named = BTreeMap::new();
+    let mut by_name = BTreeMap::new();
     for (reason, count) in counts {
         // Reasons unknown to this release are counted as "other".
         let reason = RejectReason::try_from(*reason).unwrap_or(RejectReason::RejectUnspecified);
-        let sum: &mut u64 = named.entry(reject_reason_name(reason)).or_default();
+        let sum: &mut u64 = by_name.entry(reject_reason_name(reason)).or_default();
         *sum = sum.saturating_add(*count);
     }
-    named
+    by_name
 }
 
 /// Converts in-memory rejected share counts to a map keyed by reason name.
@@ -88,7 +88,7 @@ pub fn rejects_by_name(counts: BTreeMap<RejectReason, u64>) -> BTreeMap<&'static
     counts.map(|(reason, count)| (reject_reason_name(reason), count)).collect()
 }
 
-pub(crate) fn texts<T>(named: BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
-    let named = named.into_iter();
-    named.map(|(name, value)| (name.into(), value)).collect()
+pub(crate) fn with_string_keys<T>(by_name: BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
+    let by_name = by_name.into_iter();
+    by_name.map(|(name, value)| (name.into(), value)).collect()
 }

@@ -183,8 +183,8 @@ pub fn export(
     if !selection.is_all() {
         rules.clear();
     }
-    let begun = [head].into_iter().chain(rules).try_for_each(&mut *emit);
-    if begun.is_break() || export_journal(view, selection, emit)?.is_break() {
+    let header_flow = [head].into_iter().chain(rules).try_for_each(&mut *emit);
+    if header_flow.is_break() || export_journal(view, selection, emit)?.is_break() {
         return Ok(());
     }
     if !selection.is_all() {
@@ -207,15 +207,15 @@ fn export_journal(
 ) -> Result<ControlFlow<()>, StateError> {
     let mut query = selection.first_query();
     loop {
-        let is_about_one = matches!(query, JournalQuery::Block(_) | JournalQuery::Payout(_));
+        let is_single_subject = matches!(query, JournalQuery::Block(_) | JournalQuery::Payout(_));
         // No limit is needed: even a block shared by very many miners has only a few hundred
         // entries.
-        let limit = if is_about_one { usize::MAX } else { CHUNK };
+        let limit = if is_single_subject { usize::MAX } else { CHUNK };
         let entries = view.journal(query, limit)?;
         let Some(last) = entries.last() else {
             return Ok(ControlFlow::Continue(()));
         };
-        let is_end = is_about_one || selection.ends_before(last);
+        let is_end = is_single_subject || selection.ends_before(last);
         query = JournalQuery::After(Some((last.index, last.kind)));
         for entry in entries {
             if let Some(entry) = selection.entry(entry)
@@ -268,7 +268,7 @@ fn line_row(entry: &view::JournalEntry, line: view::JournalLine) -> ExportRow {
         index: entry.index,
         kind: entry_kind_name(entry.kind).into(),
         miner: line.miner,
-        amounts: named(&line.amounts),
+        amounts: amounts_by_name(&line.amounts),
         shares: line.shares,
         score: match line.score {
             0 => String::new(),
@@ -322,7 +322,7 @@ fn entry_row(entry: &view::JournalEntry) -> ExportRow {
         block_number: entry.block_number,
         payout_id: entry.payout_id,
         day: entry.day,
-        amounts: named(&entry.amounts),
+        amounts: amounts_by_name(&entry.amounts),
     }
 }
 
@@ -333,7 +333,7 @@ fn accounts(accounts: &view::Accounts) -> Amounts {
 }
 
 /// Converts amounts to strings, keyed by account name.
-pub(crate) fn named(amounts: &BTreeMap<Account, i64>) -> Amounts {
+pub(crate) fn amounts_by_name(amounts: &BTreeMap<Account, i64>) -> Amounts {
     let amounts = amounts.iter();
     amounts.map(|(account, amount)| (name(*account), amount.to_string())).collect()
 }

@@ -10,12 +10,12 @@
 
 mod changes;
 mod earnings;
-pub(crate) mod given;
 mod listing;
 mod overview;
+pub(crate) mod params;
 mod reads;
-mod roster;
 mod series;
+mod worker_list;
 
 use axum::extract::DefaultBodyLimit;
 use raftpool_ledger::StateError;
@@ -60,15 +60,15 @@ pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, Stat
 
 fn exported_workers(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateError> {
     let mut workers = Vec::new();
-    for address in roster::addresses_of(view, user, None) {
+    for address in worker_list::addresses_of(view, user, None) {
         let all = view.user_workers(user, address, None, usize::MAX)?;
-        let chosen = all.iter().filter(|seen| seen.is_placed || seen.name.is_some());
-        workers.extend(chosen.map(|seen| {
+        let customized = all.iter().filter(|entry| entry.is_assigned || entry.name.is_some());
+        workers.extend(customized.map(|entry| {
             json!({
                 "address": address,
-                "worker": seen.worker.name,
-                "group": seen.group_id,
-                "private_name": seen.name,
+                "worker": entry.worker.name,
+                "group": entry.group_id,
+                "private_name": entry.name,
             })
         }));
     }

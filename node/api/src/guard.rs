@@ -12,9 +12,9 @@ use tokio::time::Instant;
 use crate::app::App;
 use crate::coins::Unserved;
 use crate::problem::{self, Problem};
-use crate::rates::Left;
-use crate::routes::asking::methods_of;
-use crate::{accounts, compatibility, visitor};
+use crate::rate_limit::RemainingQuota;
+use crate::routes::common::methods_of;
+use crate::{accounts, client_ip, compatibility};
 
 /// Default headers, added to every response that does not set them.
 ///
@@ -38,41 +38,42 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
 ];
 
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
-    if let Some(desk) = &app.desk {
-        desk.admit(&mut request);
+    if let Some(account_service) = &app.account_service {
+        account_service.admit(&mut request);
     }
-    visitor::unveil(&mut request, &app.proxies);
+    client_ip::apply_forwarded_for(&mut request, &app.proxies);
     let started = Instant::now();
     let route = request.extensions().get::<MatchedPath>().cloned();
     let allowed_origin = app.origins.allowed(request.headers());
-    let allowed_origin = allowed_origin.filter(|_| !accounts::is_theirs(request.uri().path()));
-    let known_tags = request.headers().get(header::IF_NONE_MATCH).cloned();
-    let mut left = None;
+    let allowed_origin =
+        allowed_origin.filter(|_| !accounts::is_account_path(request.uri().path()));
+    let if_none_match = request.headers().get(header::IF_NONE_MATCH).cloned();
+    let mut quota = None;
     let methods = route.as_ref().and_then(|route| methods_of(route.as_str()));
     let unserved = Unserved::of(&request);
     let mut response = if methods.is_none() && unserved.is_none() && has_body(request.headers()) {
-        refuse_body()
+        reject_body()
     } else if is_preflight(&request) && route.is_some() {
         preflight(methods.unwrap_or("GET, HEAD"))
     } else {
-        let (left_of_rate, refusal) = rate(&app, &request);
-        left = left_of_rate;
-        match refusal.or(unserved) {
+        let (remaining, rejection) = check_rate_limit(&app, &request);
+        quota = remaining;
+        match rejection.or(unserved) {
             Some(problem) => problem.into_response(),
-            None => answer(&app, request, next).await,
+            None => run_with_timeout(&app, request, next).await,
         }
     };
-    if let Some(known) = known_tags {
-        leave_out_what_is_known(&mut response, &known);
+    if let Some(client_tags) = if_none_match {
+        apply_if_none_match(&mut response, &client_tags);
     }
     let headers = response.headers_mut();
-    if let Some(left) = left {
-        left.write(headers);
+    if let Some(quota) = quota {
+        quota.write(headers);
     }
     if let Some(origin) = allowed_origin {
         headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     }
-    if !app.origins.are_all() {
+    if !app.origins.allows_all() {
         headers.append(header::VARY, HeaderValue::from_static("origin"));
     }
     for (name, value) in &HEADERS {
@@ -83,15 +84,15 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     response
 }
 
-async fn answer(app: &App, request: Request, next: Next) -> Response {
-    let changes = !matches!(*request.method(), Method::GET | Method::HEAD);
-    let timeout = match changes && accounts::is_theirs(request.uri().path()) {
+async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
+    let is_mutation = !matches!(*request.method(), Method::GET | Method::HEAD);
+    let timeout = match is_mutation && accounts::is_account_path(request.uri().path()) {
         true => app.request_timeout.max(accounts::CHANGE_TIMEOUT),
         false => app.request_timeout,
     };
     match tokio::time::timeout(timeout, next.run(request)).await {
         Ok(response) => response,
-        Err(_) if changes => Problem::new(
+        Err(_) if is_mutation => Problem::new(
             problem::OUTCOME_UNKNOWN,
             "the request timed out and the change may or may not take effect; check the current \
              state before retrying",
@@ -104,31 +105,31 @@ async fn answer(app: &App, request: Request, next: Next) -> Response {
 
 /// Applies the API rate limit. Pages, metrics, health checks and mining endpoints have their own
 /// limits, or none.
-fn rate(app: &App, request: &Request) -> (Option<Left>, Option<Problem>) {
+fn check_rate_limit(app: &App, request: &Request) -> (Option<RemainingQuota>, Option<Problem>) {
     let path = request.uri().path();
     let is_limited = path.starts_with("/api/") || compatibility::is_xelis_pool_path(path);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     match (&app.rates, peer) {
         (Some(rates), Some(ConnectInfo(peer))) if is_limited => {
-            let (left, refusal) = rates.count(peer.ip());
-            (Some(left), refusal)
+            let (quota, rejection) = rates.count(peer.ip());
+            (Some(quota), rejection)
         }
         _ => (None, None),
     }
 }
 
 /// Turns the response into `304 Not Modified` if its ETag matches `If-None-Match`.
-fn leave_out_what_is_known(response: &mut Response, known: &HeaderValue) {
+fn apply_if_none_match(response: &mut Response, client_tags: &HeaderValue) {
     let Some(tag) = response.headers().get(header::ETAG) else {
         return;
     };
     let opaque = |tag: &str| tag.trim().trim_start_matches("W/").to_owned();
-    let (Ok(tag), Ok(known)) = (tag.to_str(), known.to_str()) else {
+    let (Ok(tag), Ok(client_tags)) = (tag.to_str(), client_tags.to_str()) else {
         return;
     };
-    let is_known =
-        known.trim() == "*" || known.split(',').any(|known| opaque(known) == opaque(tag));
-    if response.status() == StatusCode::OK && is_known {
+    let is_match = client_tags.trim() == "*"
+        || client_tags.split(',').any(|client_tags| opaque(client_tags) == opaque(tag));
+    if response.status() == StatusCode::OK && is_match {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
         *response.body_mut() = axum::body::Body::empty();
         let headers = response.headers_mut();
@@ -144,7 +145,7 @@ fn has_body(headers: &HeaderMap) -> bool {
 }
 
 /// Rejects the request without reading its body, and closes the connection.
-fn refuse_body() -> Response {
+fn reject_body() -> Response {
     let problem = Problem::new(
         problem::BODY_NOT_ALLOWED,
         "this endpoint is read-only; send a GET request without a body",

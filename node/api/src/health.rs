@@ -15,12 +15,12 @@ use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 
 use crate::dto::node::{ConditionState, Readiness};
-use crate::facts::Condition;
-use crate::parameters::Parameters;
+use crate::node_info::Condition;
+use crate::parameters::RawParams;
 use crate::problem::Problem;
 
 pub(crate) use checks::Checks;
-pub use server::{HealthCoinParts, HealthError, HealthParts, HealthServer};
+pub use server::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
 
 use checks::Purpose;
 
@@ -29,7 +29,7 @@ pub(crate) async fn livez(
     State(checks): State<Arc<Checks>>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    answer_livez(&checks, &uri)
+    respond_livez(&checks, &uri)
 }
 
 /// `GET /readyz` on the API's listener, which is public.
@@ -43,25 +43,25 @@ pub(crate) async fn readyz(
 }
 
 /// Responds from memory only.
-fn answer_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
-    let parameters = Parameters::of(uri, &["verbose"])?;
+fn respond_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
+    let parameters = RawParams::parse(uri, &["verbose"])?;
     let liveness = checks.liveness();
     if parameters.has("verbose") {
-        return Ok(in_lines("livez", &[liveness]));
+        return Ok(verbose_response("livez", &[liveness]));
     }
     let status = status_of(liveness.met);
     Ok((status, Json(ConditionState::from(liveness))).into_response())
 }
 
 /// `GET /readyz` on the private listener.
-async fn answer_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
+async fn respond_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
     let (conditions, is_verbose) = check_readiness(checks, uri).await?;
     Ok(readiness_response(conditions, is_verbose))
 }
 
 /// Evaluates the requested readiness conditions. Also returns whether `verbose` is set.
 async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, bool), Problem> {
-    let parameters = Parameters::of(uri, &["for", "verbose"])?;
+    let parameters = RawParams::parse(uri, &["for", "verbose"])?;
     let purpose: Option<Purpose> = parameters.read("for")?;
     let purpose = purpose.unwrap_or(Purpose::Everything);
     Ok((checks.readiness(purpose).await, parameters.has("verbose")))
@@ -69,13 +69,13 @@ async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, 
 
 fn readiness_response(conditions: Vec<Condition>, is_verbose: bool) -> Response {
     if is_verbose {
-        return in_lines("readyz", &conditions);
+        return verbose_response("readyz", &conditions);
     }
     let readiness = Readiness::from(conditions);
     (status_of(readiness.ready), Json(readiness)).into_response()
 }
 
-fn in_lines(name: &str, conditions: &[Condition]) -> Response {
+fn verbose_response(name: &str, conditions: &[Condition]) -> Response {
     let is_met = conditions.iter().all(Condition::is_satisfied);
     (status_of(is_met), verbose::lines(name, conditions)).into_response()
 }

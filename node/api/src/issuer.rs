@@ -40,7 +40,7 @@ pub trait TokenIssuer: Send + Sync + 'static {
 
     /// Checks that a signature is well-formed, for coins that report this separately from a
     /// mismatch.
-    fn check_signature_form(&self, _signature: &str) -> Result<(), String> {
+    fn check_signature_format(&self, _signature: &str) -> Result<(), String> {
         Ok(())
     }
 }
@@ -54,7 +54,7 @@ pub(crate) struct NewToken {
 }
 
 impl NewToken {
-    pub(crate) fn make(issuer: &dyn TokenIssuer) -> Self {
+    pub(crate) fn generate(issuer: &dyn TokenIssuer) -> Self {
         let text = format!("{TOKEN_PREFIX}{}", URL_SAFE_NO_PAD.encode(issuer.random()));
         let hash = token_hash(&text);
         Self { text, hash }

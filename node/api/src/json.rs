@@ -15,14 +15,14 @@ use serde_json::ser::{CharEscape, Formatter, Serializer};
 /// Serializes a value as compact JSON with sanitized strings.
 pub(crate) fn to_text(value: &impl Serialize) -> Result<String, serde_json::Error> {
     let mut bytes = Vec::with_capacity(1_024);
-    value.serialize(&mut Serializer::with_formatter(&mut bytes, PlainTexts))?;
+    value.serialize(&mut Serializer::with_formatter(&mut bytes, SanitizingFormatter))?;
     String::from_utf8(bytes).map_err(serde::ser::Error::custom)
 }
 
 /// A response whose body is the value alone, without a log index.
-pub(crate) struct Plain<T>(pub(crate) T);
+pub(crate) struct SanitizedJson<T>(pub(crate) T);
 
-impl<T: Serialize> IntoResponse for Plain<T> {
+impl<T: Serialize> IntoResponse for SanitizedJson<T> {
     fn into_response(self) -> Response {
         let json = HeaderValue::from_static("application/json");
         match to_text(&self.0) {
@@ -36,15 +36,15 @@ impl<T: Serialize> IntoResponse for Plain<T> {
 }
 
 /// Writes compact JSON and sanitizes strings.
-struct PlainTexts;
+struct SanitizingFormatter;
 
-impl Formatter for PlainTexts {
+impl Formatter for SanitizingFormatter {
     fn write_string_fragment<W: ?Sized + Write>(
         &mut self,
         writer: &mut W,
         fragment: &str,
     ) -> io::Result<()> {
-        writer.write_all(text::shown(fragment).as_bytes())
+        writer.write_all(text::sanitize(fragment).as_bytes())
     }
 
     fn write_char_escape<W: ?Sized + Write>(
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_one_line_of_what_one_sees() {
+    fn strings_are_sanitized_to_one_visible_line() {
         let value = json!({
             "label": "two\nlines \"quoted\" \\ \u{1b}[2J\u{202e}",
             "list": [1, null, true, "wärme", "a\u{2028}b"],

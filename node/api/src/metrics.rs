@@ -1,8 +1,8 @@
 //! Prometheus metrics: ledger values read at scrape time, and HTTP request counts.
 
+mod block_delay;
 mod collector;
 mod families;
-mod lateness;
 mod network;
 mod reserve;
 mod scrape;
@@ -17,7 +17,7 @@ use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry};
 use crate::problem::Problem;
 
 pub(crate) use collector::PoolCollector;
-pub(crate) use scrape::Scraped;
+pub(crate) use scrape::MetricsScraper;
 
 /// Buckets of the request histogram in seconds, from an in-memory read up to the request timeout.
 const DURATION_BUCKETS: [f64; 9] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.05, 0.25, 1.0, 5.0];
@@ -57,7 +57,7 @@ impl HttpMetrics {
 }
 
 /// `GET /metrics`
-pub(crate) async fn show(State(scraped): State<Scraped>) -> Result<Response, Problem> {
+pub(crate) async fn show(State(scraped): State<MetricsScraper>) -> Result<Response, Problem> {
     scraped.text().await
 }
 

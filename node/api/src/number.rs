@@ -105,19 +105,19 @@ pub(crate) fn time_ms(time_ms: u64) -> Option<u64> {
 }
 
 fn decimal_ratio(numerator: u128, denominator: u128) -> String {
-    let (whole, mut rest, mut divisor) =
+    let (whole, mut remainder, mut divisor) =
         (numerator / denominator, numerator % denominator, denominator);
     // Ten times the remainder must not overflow. The bits shifted out are far below the last digit.
     while divisor > u128::MAX / 10 {
         divisor >>= 1;
-        rest >>= 1;
+        remainder >>= 1;
     }
-    rest = rest.min(divisor - 1);
+    remainder = remainder.min(divisor - 1);
     let mut fraction = 0;
     for _ in 0..RATIO_DIGITS {
-        rest *= 10;
-        fraction = fraction * 10 + rest / divisor;
-        rest %= divisor;
+        remainder *= 10;
+        fraction = fraction * 10 + remainder / divisor;
+        remainder %= divisor;
     }
     format!("{whole}.{fraction:06}")
 }
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn ratios_at_the_edge_of_the_type_do_not_overflow() {
+    fn extreme_ratios_do_not_overflow() {
         check(u128::MAX, u128::MAX, "1.000000");
         check(u128::MAX - 1, u128::MAX, "0.999999");
         check(u128::MAX, 1, "340282366920938463463374607431768211455.000000");
@@ -150,25 +150,25 @@ mod tests {
     }
 
     #[test]
-    fn a_score_of_one_is_the_expected_work_of_a_block() {
+    fn unit_score_is_one_block_of_work() {
         assert_eq!(blocks_of_work(SCORE_ONE), "1.000000");
         assert_eq!(blocks_of_work(SCORE_ONE + SCORE_ONE / 2), "1.500000");
         assert_eq!(blocks_of_work(u128::MAX), "18446744073709551615.999999");
     }
 
     #[test]
-    fn a_decimal_is_read_as_it_is_written_and_nothing_else_is() {
+    fn decimal_round_trips_and_rejects_other_formats() {
         for value in [0, 1, u128::MAX] {
             let text = serde_json::to_string(&Decimal(value)).unwrap();
             assert_eq!(serde_json::from_str::<Decimal>(&text).unwrap(), Decimal(value));
         }
-        for wrong in ["\"\"", "\"+1\"", "\"-1\"", "\"1.0\"", "1", "\"1e3\""] {
-            assert!(serde_json::from_str::<Decimal>(wrong).is_err(), "{wrong}");
+        for invalid in ["\"\"", "\"+1\"", "\"-1\"", "\"1.0\"", "1", "\"1e3\""] {
+            assert!(serde_json::from_str::<Decimal>(invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn a_hash_is_exactly_64_hex_digits() {
+    fn hash_requires_exactly_64_hex_digits() {
         let text = "0F".repeat(32);
         assert_eq!(parse_hash(&text), Some([0x0f; 32]));
         assert_eq!(parse_hash(&text[1..]), None);

@@ -14,18 +14,18 @@ impl Origins {
     }
 
     /// Returns the listed origins, without the wildcard.
-    pub(crate) fn named(&self) -> impl Iterator<Item = &str> {
-        let named = self.0.iter().filter(|origin| *origin != "*");
-        named.map(String::as_str)
+    pub(crate) fn explicit(&self) -> impl Iterator<Item = &str> {
+        let explicit = self.0.iter().filter(|origin| *origin != "*");
+        explicit.map(String::as_str)
     }
 
-    pub(crate) fn are_all(&self) -> bool {
+    pub(crate) fn allows_all(&self) -> bool {
         self.0.iter().any(|origin| origin == "*")
     }
 
     /// Returns the `Access-Control-Allow-Origin` value for a request, if its origin is allowed.
     pub(crate) fn allowed(&self, headers: &HeaderMap) -> Option<HeaderValue> {
-        if self.are_all() {
+        if self.allows_all() {
             return Some(HeaderValue::from_static("*"));
         }
         let origin = headers.get(header::ORIGIN)?;

@@ -31,16 +31,16 @@ use raftpool_ledger::{Rejection, UserRejection, compose};
 use crate::accounts::Caller;
 use crate::app::App;
 use crate::dto::owner::{OpenSession, OwnerChallenge};
+use crate::input::without_whitespace;
 use crate::problem::{self, Problem};
 use crate::proposing::{self, Audience};
 use crate::reading::At;
-use crate::routes::asking::unknown_miner;
-use crate::typed::without_blanks;
-use challenge::{Challenge, Here, Place};
+use crate::routes::common::unknown_miner;
+use challenge::{Challenge, ChallengeAudience, ChallengeContext};
 
-pub(crate) use challenge::Aim;
+pub(crate) use challenge::ChallengePurpose;
 
-pub(crate) const SESSION_TIME_MS: u64 = 1_800_000;
+pub(crate) const SESSION_LIFETIME_MS: u64 = 1_800_000;
 /// Length of a session token: the prefix and 256 bits in base64.
 const SESSION_CHARS: usize = SESSION_PREFIX.len() + 43;
 /// Maximum length of a signature that is passed to a coin for verification.
@@ -50,7 +50,7 @@ const SITES_SINCE_VERSION: u32 = 3;
 
 /// Evidence that the owner signed a challenge that is currently valid for this pool.
 #[derive(Clone, Copy)]
-pub(crate) struct Signed {
+pub(crate) struct VerifiedChallenge {
     now_ms: u64,
     /// Makes the challenge single-use.
     nonce: [u8; challenge::NONCE_BYTES],
@@ -64,33 +64,33 @@ pub(crate) struct Session {
 }
 
 /// How challenges identify the pool.
-struct Pool {
+struct PoolIdentity {
     address: String,
     names_sites: bool,
 }
 
 /// Creates a challenge for the owner of an address to sign.
-pub(crate) async fn text_to_sign(
+pub(crate) async fn create_challenge(
     app: &App,
     miner: &str,
-    aim: Aim<'_>,
+    purpose: ChallengePurpose<'_>,
     headers: &HeaderMap,
 ) -> Result<At<OwnerChallenge>, Problem> {
-    let pool = pool_of(app, miner).await?;
+    let pool = pool_identity(app, miner).await?;
     let mut nonce = [0; challenge::NONCE_BYTES];
     nonce.copy_from_slice(&app.issuer.random()[..challenge::NONCE_BYTES]);
-    let made_at_ms = later(app, pool.ledger_time_ms);
-    let place = match pool.value.names_sites {
-        true => Place::Site {
+    let created_at_ms = current_time_ms(app, pool.ledger_time_ms);
+    let audience = match pool.value.names_sites {
+        true => ChallengeAudience::Site {
             cluster: challenge::scope(&cluster_id(app).await?, app.coin()?),
             site: site::site_for(headers, &site::sites_of(app)),
         },
-        false => Place::Pool { address: pool.value.address.clone() },
+        false => ChallengeAudience::Pool { address: pool.value.address.clone() },
     };
-    let challenge = Challenge { miner: miner.to_owned(), place, made_at_ms, nonce };
+    let challenge = Challenge { miner: miner.to_owned(), audience, created_at_ms, nonce };
     Ok(pool.map(|_| OwnerChallenge {
-        text: challenge.text_for(aim),
-        expires_at_ms: made_at_ms + challenge::GOOD_FOR_MS,
+        text: challenge.text_for(purpose),
+        expires_at_ms: created_at_ms + challenge::VALIDITY_MS,
     }))
 }
 
@@ -101,17 +101,18 @@ pub(crate) async fn open(
     miner: &str,
     proof: &OpenSession,
 ) -> Result<(u64, String, u64), Problem> {
-    let signed = check_signed(app, miner, Aim::Settings, &proof.text, &proof.signature).await?;
+    let signed =
+        check_signed(app, miner, ChallengePurpose::Settings, &proof.text, &proof.signature).await?;
     // The challenge may have been used on another node.
-    proposing::confirm(&*app.cluster).await?;
+    proposing::confirm_up_to_date(&*app.cluster).await?;
     let session = format!("{SESSION_PREFIX}{}", URL_SAFE_NO_PAD.encode(app.issuer.random()));
-    let expires_at_ms = signed.now_ms + SESSION_TIME_MS;
-    let body = opening(miner, &session_hash(&session), signed);
+    let expires_at_ms = signed.now_ms + SESSION_LIFETIME_MS;
+    let body = open_session_body(miner, &session_hash(&session), signed);
     if proof.end_others {
-        let refusal = refusal_of(app, &command_of(app, miner, body.clone())).await?;
+        let dry_run = dry_run_rejection(app, &owner_command(app, miner, body.clone())).await?;
         // A replayed challenge must not close any session.
-        if let None | Some(Rejection::TooManyOwnerSessions { .. }) = refusal.value {
-            end_all(app, miner).await?;
+        if let None | Some(Rejection::TooManyOwnerSessions { .. }) = dry_run.value {
+            close_all(app, miner).await?;
         }
     }
     let index = propose(app, miner, "session opened", body).await?;
@@ -122,21 +123,21 @@ pub(crate) async fn open(
 /// that command's log index.
 ///
 /// The signature is recorded in the ledger as a session that has no token.
-pub(crate) async fn spend<F: Future<Output = Result<u64, Problem>>>(
+pub(crate) async fn consume_challenge<F: Future<Output = Result<u64, Problem>>>(
     app: &App,
     miner: &str,
-    signed: Signed,
+    signed: VerifiedChallenge,
     by_account: impl FnOnce(AddressProof) -> F,
 ) -> Result<u64, Problem> {
     let hash = app.issuer.random();
-    propose(app, miner, "signed for an account", opening(miner, &hash, signed)).await?;
+    propose(app, miner, "signed for an account", open_session_body(miner, &hash, signed)).await?;
     let proof = AddressProof { miner: miner.to_owned(), owner_session_hash: hash.to_vec() };
-    let done = by_account(proof).await;
-    if done.is_err() {
+    let result = by_account(proof).await;
+    if result.is_err() {
         // Otherwise it would occupy one of the address's few session slots until it expires.
-        let _ = propose(app, miner, "session closed", closing(miner, &hash)).await;
+        let _ = propose(app, miner, "session closed", close_session_body(miner, &hash)).await;
     }
-    done
+    result
 }
 
 /// Confirms a destination with a challenge signed for it. Returns the log index.
@@ -144,7 +145,7 @@ pub(crate) async fn sign_destination(
     app: &App,
     miner: &str,
     destination_id: u64,
-    signed: Signed,
+    signed: VerifiedChallenge,
 ) -> Result<u64, Problem> {
     let body = Body::SignDestination(SignDestination {
         miner: miner.to_owned(),
@@ -160,7 +161,7 @@ pub(crate) async fn sign_payee(
     signer: &str,
     user_id: u64,
     payee: String,
-    signed: Signed,
+    signed: VerifiedChallenge,
 ) -> Result<u64, Problem> {
     let body = Body::SignPayee(SignPayee {
         user_id,
@@ -171,12 +172,12 @@ pub(crate) async fn sign_payee(
     propose(app, signer, "commission address signed", body).await
 }
 
-fn opening(miner: &str, session_hash: &[u8; 32], signed: Signed) -> Body {
+fn open_session_body(miner: &str, session_hash: &[u8; 32], signed: VerifiedChallenge) -> Body {
     Body::OpenOwnerSession(OpenOwnerSession {
         miner: miner.to_owned(),
         session_hash: session_hash.to_vec(),
         challenge: signed.nonce.to_vec(),
-        expires_at_ms: signed.now_ms + SESSION_TIME_MS,
+        expires_at_ms: signed.now_ms + SESSION_LIFETIME_MS,
     })
 }
 
@@ -185,50 +186,50 @@ fn opening(miner: &str, session_hash: &[u8; 32], signed: Signed) -> Body {
 pub(crate) async fn check_signed(
     app: &App,
     miner: &str,
-    aim: Aim<'_>,
+    purpose: ChallengePurpose<'_>,
     text: &str,
     signature: &str,
-) -> Result<Signed, Problem> {
-    let signature = without_blanks(signature);
+) -> Result<VerifiedChallenge, Problem> {
+    let signature = without_whitespace(signature);
     if !(1..=SIGNATURE_BYTES_MAX).contains(&signature.len()) {
         let detail = "expected the signature exactly as the wallet returned it";
         return Err(Problem::field("signature", detail));
     }
-    let form = app.issuer.check_signature_form(&signature);
-    form.map_err(|detail| Problem::new(problem::BAD_BODY, detail).about("signature"))?;
-    let refused = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
-    let challenge = Challenge::read_for(text, aim, miner).map_err(refused)?;
-    let pool = pool_of(app, miner).await?;
+    let form = app.issuer.check_signature_format(&signature);
+    form.map_err(|detail| Problem::new(problem::BAD_BODY, detail).with_parameter("signature"))?;
+    let rejected = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
+    let challenge = Challenge::parse_for(text, purpose, miner).map_err(rejected)?;
+    let pool = pool_identity(app, miner).await?;
     // Sessions and used challenges expire by ledger time, which may be ahead of this node's clock.
-    let now_ms = later(app, pool.ledger_time_ms);
-    let cluster_id = match challenge.place {
-        Place::Site { .. } => cluster_id(app).await?,
-        Place::Pool { .. } => String::new(),
+    let now_ms = current_time_ms(app, pool.ledger_time_ms);
+    let cluster_id = match challenge.audience {
+        ChallengeAudience::Site { .. } => cluster_id(app).await?,
+        ChallengeAudience::Pool { .. } => String::new(),
     };
-    let here = Here {
+    let context = ChallengeContext {
         miner,
         pool_address: &pool.value.address,
         cluster_id: &cluster_id,
         coin: app.coin()?,
         sites: &site::sites_of(app),
-        takes_old: !pool.value.names_sites,
+        accepts_legacy: !pool.value.names_sites,
         now_ms,
     };
-    challenge.check(&here).map_err(refused)?;
+    challenge.check(&context).map_err(rejected)?;
     let signed = app.issuer.check_signature(miner, text, &signature);
     signed.map_err(|detail| Problem::new(problem::SIGNATURE_WRONG, detail))?;
-    Ok(Signed { now_ms, nonce: challenge.nonce })
+    Ok(VerifiedChallenge { now_ms, nonce: challenge.nonce })
 }
 
 pub(crate) async fn close(app: &App, session: &Session) -> Result<u64, Problem> {
-    let body = closing(&session.miner, &session.hash);
+    let body = close_session_body(&session.miner, &session.hash);
     propose(app, &session.miner, "session closed", body).await
 }
 
 /// Closes all sessions of an address.
 ///
 /// There are few sessions, so they are closed one at a time, which every command version supports.
-pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
+pub(crate) async fn close_all(app: &App, miner: &str) -> Result<u64, Problem> {
     let wanted = miner.to_owned();
     let now_ms = app.clock.now_ms();
     let open = app
@@ -236,9 +237,9 @@ pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
         .read(None, move |view| view.open_owner_sessions(&wanted, now_ms.max(view.time_ms()?)));
     let At { mut index, value, .. } = open.await?;
     for hash in value {
-        let command = command_of(app, miner, closing(miner, &hash));
+        let command = owner_command(app, miner, close_session_body(miner, &hash));
         // Skip a session that has ended in the meantime, so that the others are still closed.
-        if refusal_of(app, &command).await?.value.is_none() {
+        if dry_run_rejection(app, &command).await?.value.is_none() {
             index = proposing::propose(&*app.cluster, command, Audience::Public).await?;
         }
     }
@@ -246,7 +247,7 @@ pub(crate) async fn end_all(app: &App, miner: &str) -> Result<u64, Problem> {
     Ok(index)
 }
 
-fn closing(miner: &str, session_hash: &[u8; 32]) -> Body {
+fn close_session_body(miner: &str, session_hash: &[u8; 32]) -> Body {
     Body::CloseOwnerSession(CloseOwnerSession {
         miner: miner.to_owned(),
         session_hash: session_hash.to_vec(),
@@ -269,14 +270,14 @@ pub(crate) async fn change(
 
 /// Proposes a command unless a dry run rejects it.
 async fn propose(app: &App, miner: &str, what: &'static str, body: Body) -> Result<u64, Problem> {
-    let command = command_of(app, miner, body);
-    let refusal = refusal_of(app, &command).await?;
-    if let Some(rejection) = refusal.value {
+    let command = owner_command(app, miner, body);
+    let dry_run = dry_run_rejection(app, &command).await?;
+    if let Some(rejection) = dry_run.value {
         let kind = match rejection {
             Rejection::User(UserRejection::StepUpNeeded) => problem::STEP_UP_REQUIRED,
             _ => problem::REFUSED,
         };
-        return Err(Problem::rejected(kind, &rejection).at(refusal.index));
+        return Err(Problem::rejected(kind, &rejection).at_index(dry_run.index));
     }
     let index = proposing::propose(&*app.cluster, command, Audience::Public).await?;
     tracing::info!(miner, what, index, "address owner action");
@@ -284,19 +285,19 @@ async fn propose(app: &App, miner: &str, what: &'static str, body: Body) -> Resu
 }
 
 /// Builds a command whose author comes from the session or signature, never from the request body.
-fn command_of(app: &App, miner: &str, body: Body) -> Command {
+fn owner_command(app: &App, miner: &str, body: Body) -> Command {
     compose(format!("miner {miner}"), app.clock.now_ms(), body)
 }
 
 /// Returns the rejection that the command would get on this node's current state, if any.
-async fn refusal_of(app: &App, command: &Command) -> Result<At<Option<Rejection>>, Problem> {
+async fn dry_run_rejection(app: &App, command: &Command) -> Result<At<Option<Rejection>>, Problem> {
     let command = command.clone();
-    let asked = app.private.read(None, move |view| view.refusal_of(&command));
-    asked.await
+    let read = app.private.read(None, move |view| view.preview_rejection(&command));
+    read.await
 }
 
 /// Returns the later of this node's clock and the ledger time, since either may lag.
-fn later(app: &App, ledger_time_ms: u64) -> u64 {
+fn current_time_ms(app: &App, ledger_time_ms: u64) -> u64 {
     app.clock.now_ms().max(ledger_time_ms)
 }
 
@@ -305,14 +306,15 @@ async fn cluster_id(app: &App) -> Result<String, Problem> {
     id.ok_or_else(|| Problem::new(problem::BUSY, "this node is shutting down; try another node"))
 }
 
-/// Returns the session of the account that owns the address, or else falls back to [`session_of`].
+/// Returns the session of the account that owns the address, or else falls back to
+/// [`create_session`].
 pub(crate) async fn owner_of(
     app: &App,
     miner: String,
     request: &Parts,
 ) -> Result<Session, Problem> {
-    let given = request.headers.get(header::AUTHORIZATION);
-    if given.and_then(|given| bearer(given.to_str().ok()?)).is_none()
+    let authorization = request.headers.get(header::AUTHORIZATION);
+    if authorization.and_then(|authorization| bearer(authorization.to_str().ok()?)).is_none()
         && let Some(caller) = Caller::logged_in(request).await?
         && followed(&caller.record, &miner)
             .is_some_and(|address| address.is_owned && address.coin == app.coin_id.field())
@@ -323,37 +325,37 @@ pub(crate) async fn owner_of(
             expires_at_ms: caller.credential.expires_at_ms,
         });
     }
-    session_of(app, miner, &request.headers).await
+    create_session(app, miner, &request.headers).await
 }
 
 /// Returns the session in the request's `Authorization` header, if it is open and belongs to this
 /// address.
-pub(crate) async fn session_of(
+pub(crate) async fn create_session(
     app: &App,
     miner: String,
     headers: &HeaderMap,
 ) -> Result<Session, Problem> {
     let required = |detail: &str| Problem::new(problem::SESSION_REQUIRED, detail);
-    let given = headers.get(header::AUTHORIZATION);
-    let given = given.ok_or_else(|| {
+    let authorization = headers.get(header::AUTHORIZATION);
+    let authorization = authorization.ok_or_else(|| {
         required("prove that you own the address, then send the session as a bearer token")
     })?;
-    let text = given.to_str().ok().and_then(bearer);
+    let text = authorization.to_str().ok().and_then(bearer);
     let text = text.filter(|text| text.len() == SESSION_CHARS);
     let text = text.ok_or_else(|| {
         required("the Authorization header does not contain a valid session bearer token")
     })?;
     let hash = session_hash(text);
     // The session may have just been opened or closed on another node.
-    proposing::confirm(&*app.cluster).await?;
-    let expires_at_ms = look(app, &miner, hash).await?;
-    let over =
+    proposing::confirm_up_to_date(&*app.cluster).await?;
+    let expires_at_ms = session_expiry(app, &miner, hash).await?;
+    let expired =
         || required("the session has expired or belongs to another address; prove ownership again");
-    let expires_at_ms = expires_at_ms.ok_or_else(over)?;
+    let expires_at_ms = expires_at_ms.ok_or_else(expired)?;
     Ok(Session { miner, hash, expires_at_ms })
 }
 
-async fn look(app: &App, miner: &str, hash: [u8; 32]) -> Result<Option<u64>, Problem> {
+async fn session_expiry(app: &App, miner: &str, hash: [u8; 32]) -> Result<Option<u64>, Problem> {
     let (miner, now_ms) = (miner.to_owned(), app.clock.now_ms());
     let found = app.private.read(None, move |view| {
         let now_ms = now_ms.max(view.time_ms()?);
@@ -369,12 +371,14 @@ fn bearer(header: &str) -> Option<&str> {
 }
 
 /// Returns the pool's identity for challenges. Fails if the miner is unknown to the pool.
-async fn pool_of(app: &App, miner: &str) -> Result<At<Pool>, Problem> {
+async fn pool_identity(app: &App, miner: &str) -> Result<At<PoolIdentity>, Problem> {
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| {
         let (miner, settings) = (view.miner(&wanted)?, view.settings()?);
         let names_sites = view.finalized_version()?.version >= SITES_SINCE_VERSION;
-        Ok(miner.and(settings).map(|settings| Pool { address: settings.pool_address, names_sites }))
+        Ok(miner
+            .and(settings)
+            .map(|settings| PoolIdentity { address: settings.pool_address, names_sites }))
     });
     found.await?.or_not_found(|| unknown_miner(miner))
 }

@@ -14,7 +14,7 @@ mod document;
 mod gauges;
 mod guard;
 mod health;
-mod rights;
+mod permissions;
 mod routes;
 mod runbooks;
 
@@ -25,21 +25,23 @@ use std::time::Duration;
 use axum::{Router, middleware};
 use tokio::sync::watch;
 
-use crate::accounts::{Desk, Entrance};
+use crate::accounts::{ListenerKind, UserService};
 use crate::admin::AdminServer;
 use crate::coins::by_coin;
-use crate::server::accept::{Bounds, Door, Listening};
-use crate::server::serving::Patience;
+use crate::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::server::serving::ConnectionTimeouts;
 use crate::server::tls::TlsPort;
 use crate::server::{ApiTls, https};
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 
-pub use coin_health::judge_coins;
+pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, findings, judge};
+pub use health::{
+    JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, evaluate, findings,
+};
 pub use runbooks::ALERTS;
 
 /// Maximum number of open connections, in total and per IP address.
@@ -50,13 +52,13 @@ const CONNECTIONS_PER_IP_MAX: usize = 64;
 const READS_MAX: usize = 8;
 /// Maximum time that a shutdown waits for in-flight requests.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
-const PATIENCE: Patience = Patience {
+const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
 
 /// The panel's dependencies.
-pub struct PanelParts<'a> {
+pub struct PanelDeps<'a> {
     /// The admin socket, whose handlers the panel shares.
     pub admin: &'a AdminServer,
     /// The dashboard's files.
@@ -67,7 +69,7 @@ pub struct PanelParts<'a> {
 
 /// A running panel. Dropping it aborts it; [`PanelServer::shutdown`] stops it gracefully.
 pub struct PanelServer {
-    listening: Listening,
+    listener: Listener,
 }
 
 impl PanelServer {
@@ -77,45 +79,45 @@ impl PanelServer {
     ///
     /// Fails if the configuration does not pass [`PanelConfig::check`], accounts are disabled, or
     /// the address cannot be bound.
-    pub async fn start(config: PanelConfig, parts: PanelParts<'_>) -> Result<Self, PanelError> {
-        config.check(parts.tls.is_some())?;
-        let router = make_router(&config, &parts)?;
-        let port = parts.tls.map(|tls| TlsPort::new(tls.certificate));
-        let bounds = Bounds {
+    pub async fn start(config: PanelConfig, deps: PanelDeps<'_>) -> Result<Self, PanelError> {
+        config.check(deps.tls.is_some())?;
+        let router = build_router(&config, &deps)?;
+        let port = deps.tls.map(|tls| TlsPort::new(tls.certificate));
+        let limits = ListenerLimits {
             connections_max: CONNECTIONS_MAX,
             connections_per_ip_max: CONNECTIONS_PER_IP_MAX,
-            patience: PATIENCE,
+            timeouts: TIMEOUTS,
             shutdown_timeout: SHUTDOWN_TIMEOUT,
             proxies: config.proxied_from.clone(),
         };
-        let door = Door::new(router, port.transpose().map_err(PanelError::Tls)?, bounds);
-        let door = door.only_from(config.peers());
+        let acceptor = Acceptor::new(router, port.transpose().map_err(PanelError::Tls)?, limits);
+        let acceptor = acceptor.only_from(config.peers());
         let address = config.listen;
-        let listening = Listening::start(address, door, watch::Sender::new(false)).await;
-        let listening = listening.map_err(|source| PanelError::Listen { address, source })?;
-        tracing::info!(local_addr = %listening.local_addr(), "serving the admin panel");
-        Ok(Self { listening })
+        let listener = Listener::start(address, acceptor, watch::Sender::new(false)).await;
+        let listener = listener.map_err(|source| PanelError::Listen { address, source })?;
+        tracing::info!(local_addr = %listener.local_addr(), "serving the admin panel");
+        Ok(Self { listener })
     }
 
     pub fn local_addr(&self) -> SocketAddr {
-        self.listening.local_addr()
+        self.listener.local_addr()
     }
 
     /// Stops listening and waits a limited time for in-flight requests to finish.
     pub async fn shutdown(self) {
-        self.listening.shutdown().await;
+        self.listener.shutdown().await;
     }
 }
 
 /// Builds the router. All coins share the rate limit, the login throttles and the read permits.
-fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, PanelError> {
-    let admins = &parts.admin.admins;
+fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, PanelError> {
+    let admins = &deps.admin.admins;
     let default = admins.first().ok_or(PanelError::AccountsOff)?;
     // A separate lane keeps browsers from delaying the command line.
     let reader = default.reader.lane(READS_MAX);
-    let desk = Desk::new(
+    let service = UserService::new(
         default.accounts.clone().ok_or(PanelError::AccountsOff)?,
-        Entrance::Panel,
+        ListenerKind::Panel,
         Arc::clone(&default.cluster),
         Arc::clone(&default.clock),
         Arc::clone(&default.issuer),
@@ -123,15 +125,15 @@ fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, P
         config.proxied_from.clone().into(),
     );
     let guard = Arc::new(Guard::new(config)?);
-    let site = Arc::new(Site::new(parts.site.clone()));
+    let site = Arc::new(Site::new(deps.site.clone()));
     let routers = admins.iter().cloned().map(|mut admin| {
-        admin.reader = reader.over(&admin.cluster);
-        let (id, desk) = (admin.coin_id, desk.for_coin(&admin.cluster, &admin.issuer));
+        admin.reader = reader.for_cluster(&admin.cluster);
+        let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
         let mut router = routes::router(admin, Arc::clone(&site));
-        if let Some(tls) = &parts.tls {
-            router = https::lead(router, tls, &config.proxied_from);
+        if let Some(tls) = &deps.tls {
+            router = https::with_https_policy(router, tls, &config.proxied_from);
         }
-        let guard = middleware::from_fn_with_state((Arc::clone(&guard), desk), guard::guard);
+        let guard = middleware::from_fn_with_state((Arc::clone(&guard), service), guard::guard);
         (id, router.layer(guard))
     });
     Ok(by_coin(Arc::clone(&default.coins), routers.collect()))

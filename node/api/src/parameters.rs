@@ -5,7 +5,7 @@
 //! OpenAPI descriptions all derive from that declaration.
 
 mod kinds;
-pub(crate) mod places;
+pub(crate) mod path_params;
 pub(crate) mod shared;
 
 use axum::extract::{FromRequestParts, Query};
@@ -14,24 +14,24 @@ use axum::http::request::Parts;
 use utoipa::openapi::path::{Parameter as Described, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{Object, Required};
 
+use crate::input::shorten;
 use crate::problem::Problem;
-use crate::typed::shorten;
 
-pub(crate) use kinds::{Address, Cursor, Kind, Rows, TEXT_LENGTH_MAX, Year, text_like};
+pub(crate) use kinds::{Address, Cursor, ParamValue, Rows, TEXT_LENGTH_MAX, Year, pattern_schema};
 
 /// Extractor for a request's query parameters.
-pub(crate) struct Asked<T = ()> {
+pub(crate) struct QueryParams<T = ()> {
     /// The minimum log index of the response.
     pub(crate) min_index: Option<u64>,
     /// The endpoint's own parameters.
-    pub(crate) by: T,
+    pub(crate) params: T,
 }
 
 /// The set of query parameters that an endpoint accepts.
-pub(crate) trait Takes: Sized {
+pub(crate) trait QuerySpec: Sized {
     fn names() -> Vec<&'static str>;
 
-    fn read(given: &Parameters) -> Result<Self, Problem>;
+    fn read(raw: &RawParams) -> Result<Self, Problem>;
 
     /// Returns the OpenAPI descriptions of the parameters.
     fn document() -> Vec<Described>;
@@ -40,25 +40,25 @@ pub(crate) trait Takes: Sized {
 /// A query parameter that may be absent.
 pub(crate) trait Parameter: Sized {
     /// Returns the parameter's OpenAPI schema.
-    fn form() -> Object;
+    fn param_schema() -> Object;
 
     /// Parses the value of the parameter `name`, or handles its absence.
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem>;
+    fn read(name: &str, raw: Option<&str>) -> Result<Self, Problem>;
 }
 
-impl<T: Kind> Parameter for Option<T> {
-    fn form() -> Object {
-        T::form()
+impl<T: ParamValue> Parameter for Option<T> {
+    fn param_schema() -> Object {
+        T::param_schema()
     }
 
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem> {
-        given.map(|text| T::read(name, text)).transpose()
+    fn read(name: &str, raw: Option<&str>) -> Result<Self, Problem> {
+        raw.map(|text| T::read(name, text)).transpose()
     }
 }
 
 /// Declares an endpoint's query parameters as a struct with one field per parameter, optionally
 /// followed by a group shared with other endpoints.
-macro_rules! takes {
+macro_rules! query_params {
     (
         $(#[doc = $doc:literal])+
         $name:ident {
@@ -72,29 +72,29 @@ macro_rules! takes {
             $(pub(crate) $group: $shared,)?
         }
 
-        impl $crate::parameters::Takes for $name {
+        impl $crate::parameters::QuerySpec for $name {
             fn names() -> Vec<&'static str> {
                 let own = vec![$(stringify!($field)),*];
-                [own, $(<$shared as $crate::parameters::Takes>::names())?].concat()
+                [own, $(<$shared as $crate::parameters::QuerySpec>::names())?].concat()
             }
 
             fn read(
-                given: &$crate::parameters::Parameters,
+                params: &$crate::parameters::RawParams,
             ) -> Result<Self, $crate::problem::Problem> {
                 Ok(Self {
-                    $($field: given.read(stringify!($field))?,)*
-                    $($group: <$shared as $crate::parameters::Takes>::read(given)?,)?
+                    $($field: params.read(stringify!($field))?,)*
+                    $($group: <$shared as $crate::parameters::QuerySpec>::read(params)?,)?
                 })
             }
 
             fn document() -> Vec<utoipa::openapi::path::Parameter> {
-                let own = vec![$($crate::parameters::described(
+                let own = vec![$($crate::parameters::describe_param(
                     stringify!($field),
                     utoipa::openapi::path::ParameterIn::Query,
                     concat!($($about),+),
-                    <$kind as $crate::parameters::Parameter>::form(),
+                    <$kind as $crate::parameters::Parameter>::param_schema(),
                 )),*];
-                [own, $(<$shared as $crate::parameters::Takes>::document())?].concat()
+                [own, $(<$shared as $crate::parameters::QuerySpec>::document())?].concat()
             }
         }
 
@@ -102,20 +102,20 @@ macro_rules! takes {
             fn into_params(
                 _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
             ) -> Vec<utoipa::openapi::path::Parameter> {
-                <Self as $crate::parameters::Takes>::document()
+                <Self as $crate::parameters::QuerySpec>::document()
             }
         }
     };
 }
 
-pub(crate) use takes;
+pub(crate) use query_params;
 
-impl Takes for () {
+impl QuerySpec for () {
     fn names() -> Vec<&'static str> {
         Vec::new()
     }
 
-    fn read(_: &Parameters) -> Result<Self, Problem> {
+    fn read(_: &RawParams) -> Result<Self, Problem> {
         Ok(())
     }
 
@@ -124,19 +124,19 @@ impl Takes for () {
     }
 }
 
-impl<T: Takes> Asked<T> {
+impl<T: QuerySpec> QueryParams<T> {
     /// Parses the query string of `uri`.
-    pub(crate) fn of(uri: &Uri) -> Result<Self, Problem> {
-        let given = Parameters::of(uri, &T::names())?;
-        Ok(Self { min_index: given.read(MIN_INDEX)?, by: T::read(&given)? })
+    pub(crate) fn parse(uri: &Uri) -> Result<Self, Problem> {
+        let raw = RawParams::parse(uri, &T::names())?;
+        Ok(Self { min_index: raw.read(MIN_INDEX)?, params: T::read(&raw)? })
     }
 }
 
-impl<S: Sync, T: Takes> FromRequestParts<S> for Asked<T> {
+impl<S: Sync, T: QuerySpec> FromRequestParts<S> for QueryParams<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        Self::of(&parts.uri)
+        Self::parse(&parts.uri)
     }
 }
 
@@ -145,40 +145,45 @@ const MIN_INDEX: &str = "min_index";
 
 /// Returns the OpenAPI description of `min_index`.
 pub(crate) fn min_index() -> Described {
-    let about = "Minimum log index of the response. The node waits briefly to reach this index, \
+    let description = "Minimum log index of the response. The node waits briefly to reach this index, \
                  and returns 503 `index_not_reached` if it does not.";
-    described(MIN_INDEX, ParameterIn::Query, about, u64::form())
+    describe_param(MIN_INDEX, ParameterIn::Query, description, u64::param_schema())
 }
 
 /// Builds a parameter's OpenAPI description.
-pub(crate) fn described(name: &str, place: ParameterIn, about: &str, form: Object) -> Described {
-    let required = match place {
+pub(crate) fn describe_param(
+    name: &str,
+    location: ParameterIn,
+    description: &str,
+    param_schema: Object,
+) -> Described {
+    let required = match location {
         ParameterIn::Path => Required::True,
         _ => Required::False,
     };
     ParameterBuilder::new()
         .name(name)
-        .parameter_in(place)
+        .parameter_in(location)
         .required(required)
-        .description(Some(about.trim()))
-        .schema(Some(form))
+        .description(Some(description.trim()))
+        .schema(Some(param_schema))
         .build()
 }
 
 /// The unparsed query parameters of a request.
 #[derive(Debug)]
-pub(crate) struct Parameters {
+pub(crate) struct RawParams {
     pairs: Vec<(String, String)>,
 }
 
-impl Parameters {
+impl RawParams {
     /// Splits the query string of `uri`, accepting `min_index` and the `known` names.
-    pub(crate) fn of(uri: &Uri, known: &[&str]) -> Result<Self, Problem> {
+    pub(crate) fn parse(uri: &Uri, known: &[&str]) -> Result<Self, Problem> {
         let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(|_| {
             Problem::parameter("", "invalid query string: expected name=value&name=value")
         })?;
         let is_known = |name: &str| name == MIN_INDEX || known.contains(&name);
-        for (place, (name, _)) in pairs.iter().enumerate() {
+        for (location, (name, _)) in pairs.iter().enumerate() {
             if !is_known(name) {
                 let known: String = known.iter().map(|name| format!("{name}, ")).collect();
                 return Err(Problem::parameter(
@@ -186,7 +191,7 @@ impl Parameters {
                     format!("unknown parameter; this endpoint accepts {known}{MIN_INDEX}"),
                 ));
             }
-            if pairs[..place].iter().any(|(earlier, _)| earlier == name) {
+            if pairs[..location].iter().any(|(earlier, _)| earlier == name) {
                 return Err(Problem::parameter(name, "duplicate parameter; specify it only once"));
             }
         }
@@ -197,15 +202,15 @@ impl Parameters {
     }
 
     pub(crate) fn has(&self, name: &str) -> bool {
-        self.text_of(name).is_some()
+        self.value_of(name).is_some()
     }
 
     /// Parses the parameter `name`.
     pub(crate) fn read<T: Parameter>(&self, name: &str) -> Result<T, Problem> {
-        T::read(name, self.text_of(name))
+        T::read(name, self.value_of(name))
     }
 
-    fn text_of(&self, name: &str) -> Option<&str> {
+    fn value_of(&self, name: &str) -> Option<&str> {
         self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 }
@@ -216,34 +221,34 @@ mod tests {
     use super::*;
     use crate::dto::page::ROWS_DEFAULT;
 
-    fn of(query: &str) -> Result<BackInTime, Problem> {
+    fn parse(query: &str) -> Result<BackInTime, Problem> {
         let uri = format!("/x?{query}").parse().unwrap();
-        Asked::of(&uri).map(|asked| asked.by)
+        QueryParams::parse(&uri).map(|query| query.params)
     }
 
     #[test]
     fn numbers_are_plain_digits() {
-        assert_eq!(of("before=12").unwrap().before, Some(12));
-        assert_eq!(of("").unwrap().before, None);
-        for wrong in ["", "-1", "%2B1", "1.0", "0x1", "18446744073709551616", "1%20"] {
-            assert!(of(&format!("before={wrong}")).is_err(), "{wrong}");
+        assert_eq!(parse("before=12").unwrap().before, Some(12));
+        assert_eq!(parse("").unwrap().before, None);
+        for invalid in ["", "-1", "%2B1", "1.0", "0x1", "18446744073709551616", "1%20"] {
+            assert!(parse(&format!("before={invalid}")).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn limits_have_bounds_and_a_default() {
-        assert_eq!(of("").unwrap().limit, ROWS_DEFAULT);
-        assert_eq!(of("limit=1").unwrap().limit, 1);
-        assert_eq!(of("limit=100").unwrap().limit, 100);
-        for wrong in ["0", "101", "18446744073709551615"] {
-            assert!(of(&format!("limit={wrong}")).is_err(), "{wrong}");
+    fn limit_is_bounded_and_has_a_default() {
+        assert_eq!(parse("").unwrap().limit, ROWS_DEFAULT);
+        assert_eq!(parse("limit=1").unwrap().limit, 1);
+        assert_eq!(parse("limit=100").unwrap().limit, 100);
+        for invalid in ["0", "101", "18446744073709551615"] {
+            assert!(parse(&format!("limit={invalid}")).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn unknown_and_repeated_names_are_refused() {
-        assert!(of("befor=1").is_err());
-        assert!(of("before=1&before=2").is_err());
-        assert!(of("min_index=1&before=1&limit=2").is_ok());
+    fn unknown_and_duplicate_params_are_rejected() {
+        assert!(parse("befor=1").is_err());
+        assert!(parse("before=1&before=2").is_err());
+        assert!(parse("min_index=1&before=1&limit=2").is_ok());
     }
 }

@@ -8,19 +8,18 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::backups::BackupMade;
+use crate::backups::CreatedBackup;
 use crate::dto::PageBack;
 use crate::dto::admin::{
     Changed, MoveRequest, MoveWalletRequest, PauseRequest, ReleaseRequest, ReverseRequest,
     SettingsInForce, SettingsRequest, Status, Verified,
 };
 use crate::dto::archive::{ArchiveStatus, VerifyProgress};
+use crate::dto::audit::ChangeByHand;
 use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
 use crate::dto::block::Block;
-use crate::dto::books::AccountsAndReserve;
 use crate::dto::branding::{BrandingRequest, BrandingSettings};
-use crate::dto::change::ChangeByHand;
-use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
+use crate::dto::cluster::{ClusterStatus, MemberChangeResponse, MemberRequest, Nodes};
 use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
@@ -32,6 +31,7 @@ use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalan
 use crate::dto::incentive::PayeeConfirmation;
 use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
 use crate::dto::journal::BlockProof;
+use crate::dto::ledger_accounts::AccountsAndReserve;
 use crate::dto::miner::MinerDetail;
 use crate::dto::miner_admin::{LargestMiners, MinerWorkers};
 use crate::dto::panel::{
@@ -40,13 +40,13 @@ use crate::dto::panel::{
     Users,
 };
 use crate::dto::payout::{PaymentProof, PayoutSummary};
-use crate::dto::pool::PoolAndNode;
-use crate::dto::price::{PriceRequest, PriceStatus};
-use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
-use crate::dto::rules::{
+use crate::dto::payout_rules::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
 };
+use crate::dto::pool::PoolAndNode;
+use crate::dto::price::{PriceRequest, PriceStatus};
+use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
 use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
 use crate::dto::stray::{
     AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks,
@@ -73,18 +73,18 @@ pub fn for_coin(path: &str, coin_name: &str) -> String {
 pub struct Get<T> {
     path: Cow<'static, str>,
     parameters: Vec<(&'static str, String)>,
-    answer: PhantomData<fn() -> T>,
+    response: PhantomData<fn() -> T>,
 }
 
 /// A POST endpoint with request body `B` and response type `T`.
 pub struct Post<B, T> {
     path: Cow<'static, str>,
-    about: PhantomData<fn(B) -> T>,
+    types: PhantomData<fn(B) -> T>,
 }
 
 impl<T> Get<T> {
     const fn new(path: &'static str) -> Self {
-        Self { path: Cow::Borrowed(path), parameters: Vec::new(), answer: PhantomData }
+        Self { path: Cow::Borrowed(path), parameters: Vec::new(), response: PhantomData }
     }
 
     pub fn path(&self) -> &str {
@@ -97,8 +97,8 @@ impl<T> Get<T> {
     }
 
     /// Replaces the path's `{placeholder}`.
-    pub fn of(self, part: &str) -> Self {
-        Self { path: filled(&self.path, part).into(), ..self }
+    pub fn with_segment(self, segment: &str) -> Self {
+        Self { path: fill_placeholder(&self.path, segment).into(), ..self }
     }
 
     /// Adds a query parameter.
@@ -110,7 +110,7 @@ impl<T> Get<T> {
 
 impl<B, T> Post<B, T> {
     const fn new(path: &'static str) -> Self {
-        Self { path: Cow::Borrowed(path), about: PhantomData }
+        Self { path: Cow::Borrowed(path), types: PhantomData }
     }
 
     pub fn path(&self) -> &str {
@@ -118,16 +118,16 @@ impl<B, T> Post<B, T> {
     }
 
     /// Replaces the path's `{placeholder}`.
-    pub fn of(self, part: &str) -> Self {
-        Self { path: filled(&self.path, part).into(), ..self }
+    pub fn with_segment(self, segment: &str) -> Self {
+        Self { path: fill_placeholder(&self.path, segment).into(), ..self }
     }
 }
 
-fn filled(path: &str, part: &str) -> String {
+fn fill_placeholder(path: &str, segment: &str) -> String {
     let parts = path.split_once('{');
     let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once('}')?.1)));
     let (before, after) = parts.unwrap_or((path, ""));
-    format!("{before}{part}{after}")
+    format!("{before}{segment}{after}")
 }
 
 /// Declares endpoints with their request and response types.
@@ -318,7 +318,7 @@ paths! {
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster";
     /// Changes who they are; the part in braces is the [name](crate::dto::cluster::MemberChange::name)
     /// of the change.
-    CHANGE_MEMBERS: Post<MemberRequest, MemberAnswer> = "/admin/v1/cluster/{change}";
+    CHANGE_MEMBERS: Post<MemberRequest, MemberChangeResponse> = "/admin/v1/cluster/{change}";
     /// How far the node is in letting go of its work.
     NODE: Get<DrainStatus> = "/admin/v1/node";
     /// Has it let go of its work.
@@ -326,7 +326,7 @@ paths! {
     /// Has it take up its work again.
     UNDRAIN: Post<UndrainRequest, DrainStatus> = "/admin/v1/node/undrain";
     /// Makes a backup; what is sent does not matter.
-    BACK_UP: Post<(), BackupMade> = "/admin/v1/backups";
+    BACK_UP: Post<(), CreatedBackup> = "/admin/v1/backups";
 }
 
 // Endpoints that only the panel serves.
@@ -374,15 +374,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_filled_in_and_keeps_its_parameters() {
-        let tokens = TOKENS.with("min_index", 7).of("xel:abc");
+    fn filling_placeholder_keeps_query_parameters() {
+        let tokens = TOKENS.with("min_index", 7).with_segment("xel:abc");
         assert_eq!(tokens.path(), "/admin/v1/tokens/xel:abc");
         assert_eq!(tokens.parameters(), [("min_index", "7".to_owned())]);
-        assert_eq!(CHANGE_MEMBERS.of("add").path(), "/admin/v1/cluster/add");
+        assert_eq!(CHANGE_MEMBERS.with_segment("add").path(), "/admin/v1/cluster/add");
     }
 
     #[test]
-    fn the_coin_follows_the_root_of_an_api_and_precedes_a_page() {
+    fn coin_prefix_follows_api_root_and_precedes_page() {
         assert_eq!(for_coin(STATUS.path(), "a"), "/admin/v1/coins/a/status");
         assert_eq!(for_coin("/api/v1/pool", "a"), "/api/v1/coins/a/pool");
         assert_eq!(for_coin("/miner/x", "a"), "/coins/a/miner/x");

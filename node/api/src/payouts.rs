@@ -5,12 +5,12 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::ExecutedSpend;
 
 use crate::dto::import::PastPayments;
+use crate::dto::payout_rules::{NonceInsight, Simulation};
 use crate::dto::reconcile::{StatedTransfer, UncertainTransfer};
-use crate::dto::rules::{NonceInsight, Simulation};
 
 /// The differences between the ledger and the chain, before they are recorded.
 #[derive(Debug, Clone, Default)]
-pub struct Finding {
+pub struct ReconciliationReport {
     /// Reasons that the differences cannot be recorded now. Empty if they can.
     pub problems: Vec<String>,
     /// Transactions that are missing from the ledger, in ascending nonce order.
@@ -22,9 +22,9 @@ pub struct Finding {
     /// empty.
     pub payee_problems: Vec<String>,
     /// Descriptions of transactions that used a nonce without paying anyone.
-    pub unbooked: Vec<String>,
+    pub non_payments: Vec<String>,
     /// The first nonce that the ledger considers unused.
-    pub books_nonce: u64,
+    pub ledger_nonce: u64,
     /// The account's next nonce at the stable height.
     pub stable_nonce: u64,
     /// The account's next nonce at the chain tip.
@@ -59,14 +59,14 @@ pub struct BlockOrigin {
 }
 
 /// Queries that are served by this node's payout task.
-pub trait PayoutInsight: Send + Sync + 'static {
+pub trait PayoutInspector: Send + Sync + 'static {
     /// Returns the on-chain status of the open payout's nonce, from memory. Returns `None` unless
     /// this node is the leader and has checked a signed payout.
     fn nonce(&self) -> Option<NonceInsight>;
 
     /// Like [`Self::nonce`], but for the given open payout.
     fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
-        self.nonce().filter(|seen| seen.payout_id == payout_id)
+        self.nonce().filter(|status| status.payout_id == payout_id)
     }
 
     /// Simulates a payout run without proposing anything.
@@ -86,7 +86,7 @@ pub trait PayoutInsight: Send + Sync + 'static {
         &self,
         paid: Vec<StatedTransfer>,
         write_off: Vec<String>,
-    ) -> BoxFuture<'_, Result<Finding, String>>;
+    ) -> BoxFuture<'_, Result<ReconciliationReport, String>>;
 
     /// Returns the chain's final payment for a recorded block. Proposes nothing.
     ///
@@ -128,7 +128,7 @@ pub trait PayoutInsight: Send + Sync + 'static {
 
     /// Returns the topoheight up to which this node has scanned for stray blocks, from memory.
     /// Returns `None` unless it is the leader and has scanned.
-    fn looked_up_to(&self) -> Option<u64>;
+    fn scanned_topoheight(&self) -> Option<u64>;
 
     /// Returns the stable topoheight, or `None` if no daemon responds.
     fn stable_topoheight(&self) -> BoxFuture<'_, Option<u64>>;

@@ -23,7 +23,7 @@ pub(crate) enum Selection {
 
 impl Selection {
     /// Narrows the selection to the requested miner, if any.
-    pub(crate) fn or_named(self, miner: Option<&str>) -> Self {
+    pub(crate) fn or_miner(self, miner: Option<&str>) -> Self {
         miner.map_or(self, |miner| Self::One(miner.to_owned()))
     }
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::reading::At;
 
-pub(crate) type Given<T> = Result<Json<Object<T>>, JsonRejection>;
+pub(crate) type JsonBody<T> = Result<Json<Object<T>>, JsonRejection>;
 
 /// A request body, which must be a JSON object: serde would also fill a struct from an array.
 pub(crate) struct Object<T>(T);
@@ -39,7 +39,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ObjectVisitor<T> {
     }
 }
 
-pub(crate) fn of_body<T>(body: Given<T>) -> Result<T, Problem> {
+pub(crate) fn parse_body<T>(body: JsonBody<T>) -> Result<T, Problem> {
     match body {
         Ok(Json(Object(value))) => Ok(value),
         Err(rejection) => Err(Problem::new(problem::BAD_BODY, rejection.body_text())),
@@ -51,14 +51,14 @@ pub(crate) fn created(index: u64, value: &impl Serialize) -> Response {
     (StatusCode::CREATED, headers, Json(value)).into_response()
 }
 
-pub(crate) fn done(index: u64) -> Response {
+pub(crate) fn no_content(index: u64) -> Response {
     let headers = [(INDEX_HEADER, HeaderValue::from(index))];
     (StatusCode::NO_CONTENT, headers).into_response()
 }
 
 /// Builds a response that must not be cached, with `Cache-Control: no-store` and no ETag.
-pub(crate) fn not_kept<T: Serialize>(answer: At<T>) -> Response {
-    let mut response = answer.into_response();
+pub(crate) fn uncached<T: Serialize>(indexed: At<T>) -> Response {
+    let mut response = indexed.into_response();
     let headers = response.headers_mut();
     headers.remove(header::ETAG);
     let no_store = HeaderValue::from_static("no-store");

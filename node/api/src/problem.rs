@@ -11,9 +11,9 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::Schema;
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::dto::names::{ProblemReason, ProblemReasonName};
-use crate::dto::word::one_of;
-use crate::json::Plain;
+use crate::dto::enums::{ProblemReason, ProblemReasonName};
+use crate::dto::open_enum::one_of;
+use crate::json::SanitizedJson;
 
 /// The log index at which a response was read.
 pub(crate) const INDEX_HEADER: HeaderName = HeaderName::from_static("x-raftpool-index");
@@ -159,12 +159,12 @@ impl Problem {
 
     /// Creates a problem for an invalid query parameter.
     pub(crate) fn parameter(name: &str, detail: impl Into<String>) -> Self {
-        Self::new(BAD_PARAMETER, detail).about(name)
+        Self::new(BAD_PARAMETER, detail).with_parameter(name)
     }
 
     /// Creates a problem for an invalid field of the request body.
     pub(crate) fn field(name: &str, problem: impl Display) -> Self {
-        Self::new(BAD_BODY, format!("{name}: {problem}")).about(name)
+        Self::new(BAD_BODY, format!("{name}: {problem}")).with_parameter(name)
     }
 
     /// Creates a problem from a ledger rejection, with its field and reason if it has them.
@@ -172,15 +172,15 @@ impl Problem {
         let problem =
             Self { reason: reason_of(rejection), ..Self::new(kind, rejection.to_string()) };
         match rejection {
-            Rejection::Invalid { field, .. } | Rejection::Fixed { field, .. } => {
-                problem.about(field)
+            Rejection::Invalid { field, .. } | Rejection::ImmutableSetting { field, .. } => {
+                problem.with_parameter(field)
             }
             _ => problem,
         }
     }
 
     /// Names the parameter or field that the client must change.
-    pub(crate) fn about(self, name: &str) -> Self {
+    pub(crate) fn with_parameter(self, name: &str) -> Self {
         Self { parameter: Some(name.into()), ..self }
     }
 
@@ -198,7 +198,7 @@ impl Problem {
     }
 
     /// Sets the log index of the state that the response refers to.
-    pub(crate) fn at(self, index: u64) -> Self {
+    pub(crate) fn at_index(self, index: u64) -> Self {
         Self { index: Some(index), ..self }
     }
 }
@@ -218,8 +218,8 @@ fn reason_of(rejection: &Rejection) -> Option<ProblemReason> {
             User::Suspended => Reason::AccountSuspended,
             User::Exists(_) => Reason::AlreadyExists,
             User::TooMany { .. } => Reason::LimitReached,
-            User::TooOften { .. } => Reason::DailyLimitReached,
-            User::ConfirmationOver => Reason::CodeExpired,
+            User::DailyLimitReached { .. } => Reason::DailyLimitReached,
+            User::ConfirmationExpired => Reason::CodeExpired,
             User::NotOwned(_) => Reason::NotOwned,
             User::NewRecoveryMethod { .. } => Reason::RecoveryTooNew,
             User::OperatorAccount | User::LastOwner => Reason::OperatorAccount,
@@ -280,7 +280,7 @@ impl IntoResponse for Problem {
             reason: self.reason.map(Into::into),
             index: self.index,
         };
-        let mut response = (self.kind.status, Plain(body)).into_response();
+        let mut response = (self.kind.status, SanitizedJson(body)).into_response();
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if let Some(index) = self.index {

@@ -6,7 +6,7 @@ use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::{Cluster, Outcome, Rejection};
 
-use crate::accounts::refusal;
+use crate::accounts::rejection_problem;
 use crate::problem::{self, Problem};
 
 /// Maximum wait for a proposal, in case the cluster has no timeout of its own.
@@ -35,11 +35,15 @@ pub(crate) async fn propose(
 ) -> Result<u64, Problem> {
     match commit(cluster, command, audience).await? {
         (index, None) => Ok(index),
-        (index, Some(rejection @ Rejection::User(_))) => Err(refusal(&rejection).at(index)),
-        (index, Some(rejection @ Rejection::SettingsChanged)) => {
-            Err(Problem::new(problem::OVERTAKEN, rejection.to_string()).at(index))
+        (index, Some(rejection @ Rejection::User(_))) => {
+            Err(rejection_problem(&rejection).at_index(index))
         }
-        (index, Some(rejection)) => Err(Problem::rejected(problem::REFUSED, &rejection).at(index)),
+        (index, Some(rejection @ Rejection::SettingsChanged)) => {
+            Err(Problem::new(problem::OVERTAKEN, rejection.to_string()).at_index(index))
+        }
+        (index, Some(rejection)) => {
+            Err(Problem::rejected(problem::REFUSED, &rejection).at_index(index))
+        }
     }
 }
 
@@ -50,11 +54,11 @@ pub(crate) async fn commit(
     audience: Audience,
 ) -> Result<(u64, Option<Rejection>), Problem> {
     let proposed = tokio::time::timeout(PROPOSE_TIMEOUT, cluster.propose(command)).await;
-    let answer = proposed.unwrap_or_else(|_| {
+    let result = proposed.unwrap_or_else(|_| {
         let detail = format!("no response within {PROPOSE_TIMEOUT:?}");
         Err(ProposeError::Unknown(detail))
     });
-    match answer {
+    match result {
         Ok(Committed { index, outcome: Outcome::Rejected(rejection), .. }) => {
             Ok((index, Some(rejection)))
         }
@@ -65,7 +69,7 @@ pub(crate) async fn commit(
 
 /// Waits until this node has applied everything that was committed before the call, so that private
 /// data is never served to a session that has ended.
-pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
+pub(crate) async fn confirm_up_to_date(cluster: &dyn Cluster) -> Result<(), Problem> {
     let confirmed = cluster.linearize().await;
     confirmed.map(drop).map_err(|error| {
         tracing::debug!(%error, "cannot confirm that this node is up to date for a request");
@@ -75,7 +79,7 @@ pub(crate) async fn confirm(cluster: &dyn Cluster) -> Result<(), Problem> {
 }
 
 fn not_committed(error: &ProposeError, audience: Audience) -> Problem {
-    let (kind, known) = match error {
+    let (kind, advice) = match error {
         ProposeError::NotAccepted(_) => {
             (problem::NOT_ACCEPTED, "nothing has changed or will change, so it is safe to retry")
         }
@@ -88,10 +92,10 @@ fn not_committed(error: &ProposeError, audience: Audience) -> Problem {
         }
     };
     match audience {
-        Audience::Operator => Problem::new(kind, format!("{error}; {known}")),
+        Audience::Operator => Problem::new(kind, format!("{error}; {advice}")),
         Audience::Public => {
             tracing::warn!(%error, "cannot commit the command of a request");
-            Problem::new(kind, known)
+            Problem::new(kind, advice)
         }
     }
 }

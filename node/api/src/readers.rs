@@ -3,9 +3,9 @@
 //! Each type has a function that reads it from one consistent snapshot.
 
 mod blocks;
-mod books;
 mod earnings;
 mod incentives;
+mod ledger;
 mod miners;
 mod owners;
 mod pool;
@@ -14,8 +14,8 @@ mod statement;
 mod status;
 mod workers;
 
-pub(crate) use blocks::Whose;
+pub(crate) use blocks::RewardContext;
 pub(crate) use earnings::Credits;
-pub(crate) use incentives::Today;
+pub(crate) use incentives::IncentivesReader;
 pub(crate) use proofs::payment_proof;
 pub(crate) use statement::statement_page;

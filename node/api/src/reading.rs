@@ -16,7 +16,7 @@ use futures_util::StreamExt;
 use raftpool_ledger::archive::Archive;
 use raftpool_ledger::cluster::{BoxStream, ClusterEvent, ReadError};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::state::{Direction, Visit};
+use raftpool_ledger::state::{Direction, ScanVisitor};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, StateError, StateRead};
 use serde::{Deserialize, Serialize};
@@ -28,7 +28,7 @@ use crate::json;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
 /// How long a request waits for a permit before it fails as busy.
-const TURN_TIMEOUT: Duration = Duration::from_millis(500);
+const PERMIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Reads the ledger for handlers.
 ///
@@ -37,7 +37,7 @@ const TURN_TIMEOUT: Duration = Duration::from_millis(500);
 #[derive(Clone)]
 pub(crate) struct Reader {
     cluster: Arc<dyn Cluster>,
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     min_index_timeout: Duration,
 }
 
@@ -67,7 +67,7 @@ impl<T> At<Option<T>> {
         let Self { index, ledger_time_ms, value } = self;
         match value {
             Some(value) => Ok(At { index, ledger_time_ms, value }),
-            None => Err(Problem::new(problem::NOT_FOUND, detail()).at(index)),
+            None => Err(Problem::new(problem::NOT_FOUND, detail()).at_index(index)),
         }
     }
 }
@@ -75,7 +75,7 @@ impl<T> At<Option<T>> {
 impl<T: Serialize> IntoResponse for At<T> {
     fn into_response(self) -> Response {
         match json::to_text(&self.value) {
-            Ok(value) => of_text(self.index, self.ledger_time_ms, &value),
+            Ok(value) => json_response(self.index, self.ledger_time_ms, &value),
             Err(error) => {
                 tracing::error!(%error, "cannot serialize an API response");
                 let detail = "cannot serialize the response";
@@ -87,7 +87,7 @@ impl<T: Serialize> IntoResponse for At<T> {
 
 /// Builds a response whose ETag covers only the value. The index rises every second while shares
 /// arrive, and that alone should not invalidate an unchanged list.
-fn of_text(index: u64, ledger_time_ms: u64, value: &str) -> Response {
+fn json_response(index: u64, ledger_time_ms: u64, value: &str) -> Response {
     let tag = entity_tag(value.as_bytes());
     let fields = value.strip_prefix('{').unwrap_or("}");
     let comma = if fields == "}" { "" } else { "," };
@@ -115,16 +115,16 @@ impl Reader {
         reads_max: usize,
         min_index_timeout: Duration,
     ) -> Self {
-        Self { cluster, turns: Arc::new(Semaphore::new(reads_max)), min_index_timeout }
+        Self { cluster, permits: Arc::new(Semaphore::new(reads_max)), min_index_timeout }
     }
 
     /// Returns a reader of the same ledger with its own permits.
     pub(crate) fn lane(&self, reads_max: usize) -> Self {
-        Self { turns: Arc::new(Semaphore::new(reads_max)), ..self.clone() }
+        Self { permits: Arc::new(Semaphore::new(reads_max)), ..self.clone() }
     }
 
     /// Returns a reader of another coin's ledger that shares this reader's permits.
-    pub(crate) fn over(&self, cluster: &Arc<dyn Cluster>) -> Self {
+    pub(crate) fn for_cluster(&self, cluster: &Arc<dyn Cluster>) -> Self {
         Self { cluster: Arc::clone(cluster), ..self.clone() }
     }
 
@@ -139,11 +139,11 @@ impl Reader {
         }
         let cluster = Arc::clone(&self.cluster);
         // Dropped with this future, whether it ends by a timeout or a client disconnect.
-        let waiting = Waiting::default();
-        let is_over = Arc::clone(&waiting.is_over);
-        let answer = self.run(move || read_while(&*cluster, &is_over, query));
-        let answer = answer.await?;
-        answer.map_err(|error| {
+        let cancel_guard = CancelOnDrop::default();
+        let is_cancelled = Arc::clone(&cancel_guard.is_cancelled);
+        let result = self.run(move || read_cancellable(&*cluster, &is_cancelled, query));
+        let result = result.await?;
+        result.map_err(|error| {
             tracing::error!(
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for an API request"
@@ -163,11 +163,11 @@ impl Reader {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let turn = self.turn().await?;
+        let permit = self.permit().await?;
         // Hold the permit until the work ends, which may be after the request is cancelled.
         let done = tokio::task::spawn_blocking(move || {
             let value = work();
-            drop(turn);
+            drop(permit);
             value
         });
         done.await.map_err(|error| {
@@ -176,10 +176,10 @@ impl Reader {
         })
     }
 
-    async fn turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
-        let turn = Arc::clone(&self.turns).acquire_owned();
-        match tokio::time::timeout(TURN_TIMEOUT, turn).await {
-            Ok(Ok(turn)) => Ok(turn),
+    async fn permit(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        let permit = Arc::clone(&self.permits).acquire_owned();
+        match tokio::time::timeout(PERMIT_TIMEOUT, permit).await {
+            Ok(Ok(permit)) => Ok(permit),
             _ => Err(Problem::new(problem::BUSY, "retry in a second, or try another node")),
         }
     }
@@ -212,38 +212,38 @@ impl Reader {
             "min_index={min_index} was requested, but this node has applied only {newest}; retry, \
              try another node, or omit min_index"
         );
-        Err(Problem::new(problem::INDEX_NOT_REACHED, detail).at(newest))
+        Err(Problem::new(problem::INDEX_NOT_REACHED, detail).at_index(newest))
     }
 }
 
 /// Cancels a read when dropped.
 #[derive(Default)]
-struct Waiting {
-    is_over: Arc<AtomicBool>,
+struct CancelOnDrop {
+    is_cancelled: Arc<AtomicBool>,
 }
 
-impl Drop for Waiting {
+impl Drop for CancelOnDrop {
     fn drop(&mut self) {
-        self.is_over.store(true, Ordering::Relaxed);
+        self.is_cancelled.store(true, Ordering::Relaxed);
     }
 }
 
 /// A state whose reads fail once the request is cancelled.
-struct Awaited<'a> {
+struct CancellableState<'a> {
     state: &'a dyn StateRead,
-    is_over: &'a AtomicBool,
+    is_cancelled: &'a AtomicBool,
 }
 
-impl Awaited<'_> {
+impl CancellableState<'_> {
     fn check(&self) -> Result<(), StateError> {
-        match self.is_over.load(Ordering::Relaxed) {
+        match self.is_cancelled.load(Ordering::Relaxed) {
             true => Err(StateError::Read("the request was cancelled".into())),
             false => Ok(()),
         }
     }
 }
 
-impl StateRead for Awaited<'_> {
+impl StateRead for CancellableState<'_> {
     fn coin(&self) -> CoinId {
         self.state.coin()
     }
@@ -262,11 +262,11 @@ impl StateRead for Awaited<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         self.check()?;
         self.state.scan(start, end, direction, &mut |key, value| match self
-            .is_over
+            .is_cancelled
             .load(Ordering::Relaxed)
         {
             true => ControlFlow::Break(()),
@@ -281,26 +281,26 @@ pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
-    read_while(cluster, &AtomicBool::new(false), query)
+    read_cancellable(cluster, &AtomicBool::new(false), query)
 }
 
-fn read_while<T: Send>(
+fn read_cancellable<T: Send>(
     cluster: &dyn Cluster,
-    is_over: &AtomicBool,
+    is_cancelled: &AtomicBool,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
     let mut query = Some(query);
-    let mut answer = None;
+    let mut result = None;
     let index = cluster.read(&mut |state| {
         if let Some(query) = query.take() {
-            let awaited = Awaited { state, is_over };
-            let view = LedgerView::new(&awaited);
-            answer = Some((view.time_ms()?, query(&view)?));
+            let cancellable = CancellableState { state, is_cancelled };
+            let view = LedgerView::new(&cancellable);
+            result = Some((view.time_ms()?, query(&view)?));
         }
         Ok(())
     })?;
     let (ledger_time_ms, value) =
-        answer.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))?;
+        result.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))?;
     Ok(At { index, ledger_time_ms, value })
 }
 
@@ -311,7 +311,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_read_ends_with_its_request_and_gives_its_turn_back() {
+    async fn cancelled_read_stops_and_releases_its_permit() {
         let cluster = Arc::new(MemoryCluster::new());
         let reader = Reader::new(cluster, 1, Duration::ZERO);
         let endless = reader.read(None, |view| -> Result<(), StateError> {
@@ -319,8 +319,8 @@ mod tests {
                 view.index()?;
             }
         });
-        let given_up = tokio::time::timeout(Duration::from_millis(50), endless).await;
-        assert!(given_up.is_err());
+        let timed_out = tokio::time::timeout(Duration::from_millis(50), endless).await;
+        assert!(timed_out.is_err());
         let next = reader.read(None, |view| view.index()).await;
         assert_eq!(next.unwrap().value, 0);
     }
@@ -329,7 +329,7 @@ mod tests {
     async fn lanes_do_not_wait_for_each_other() {
         let cluster = Arc::new(MemoryCluster::new());
         let reader = Reader::new(cluster, 1, Duration::ZERO);
-        let _taken = reader.turn().await.unwrap();
+        let _permit = reader.permit().await.unwrap();
         assert!(reader.read(None, |view| view.index()).await.is_err());
         assert!(reader.lane(1).read(None, |view| view.index()).await.is_ok());
     }

@@ -1,25 +1,25 @@
 //! Generation and parsing of referral codes.
 
 use crate::accounts::random_id;
+use crate::input::{shorten, trimmed, without_whitespace};
 use crate::issuer::TokenIssuer;
 use crate::problem::Problem;
-use crate::typed::{shorten, trimmed, without_blanks};
 
 /// Excludes 0, o, 1, i and l, which are easily confused.
-const LETTERS: &[u8] = b"23456789abcdefghjkmnpqrstuvwxyz";
+const ALPHABET: &[u8] = b"23456789abcdefghjkmnpqrstuvwxyz";
 /// Length of a new code, which gives 49 bits.
 const LENGTH: u32 = 10;
 
 /// Generates a random code, which reveals nothing about its account.
-pub(crate) fn make(issuer: &dyn TokenIssuer) -> String {
-    let (number, base) = (random_id(issuer), LETTERS.len() as u64);
-    let digits = (0..LENGTH).map(|place| (number / base.pow(place) % base) as usize);
-    digits.map(|digit| char::from(LETTERS[digit])).collect()
+pub(crate) fn generate(issuer: &dyn TokenIssuer) -> String {
+    let (number, base) = (random_id(issuer), ALPHABET.len() as u64);
+    let digits = (0..LENGTH).map(|position| (number / base.pow(position) % base) as usize);
+    digits.map(|digit| char::from(ALPHABET[digit])).collect()
 }
 
 /// Extracts the code from user input, which may be a pasted link with surrounding punctuation.
-pub(crate) fn read(typed: &str) -> Result<String, Problem> {
-    let text = without_blanks(typed).to_ascii_lowercase().replace('-', "");
+pub(crate) fn parse(input: &str) -> Result<String, Problem> {
+    let text = without_whitespace(input).to_ascii_lowercase().replace('-', "");
     let mut parts = text.split(['?', '&', '#']);
     let code = parts.find_map(|part| part.strip_prefix("ref="));
     let code = code.unwrap_or(&text);
@@ -29,7 +29,7 @@ pub(crate) fn read(typed: &str) -> Result<String, Problem> {
     }
     let detail = format!(
         "expected {LENGTH} letters and digits, or a link with ref=CODE, got \"{}\"",
-        shorten(trimmed(typed))
+        shorten(trimmed(input))
     );
     Err(Problem::field("code", detail))
 }

@@ -9,7 +9,7 @@ use tower_http::compression::CompressionLayer;
 
 use crate::app::App;
 use crate::coins::{Coins, by_coin};
-use crate::{compatibility, document, guard, health, metrics, routes, site};
+use crate::{compatibility, guard, health, metrics, openapi, routes, site};
 
 /// Builds the router for all coins. Paths without a coin prefix go to the default coin.
 pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Router {
@@ -18,21 +18,21 @@ pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Rout
             true => (compatibility::routes(&coins, &apps), miners.clone()),
             false => (Router::new(), Router::new()),
         };
-        (app.coin_id, of_coin(app.clone(), compatible, miners))
+        (app.coin_id, coin_router(app.clone(), compatible, miners))
     });
     let routers = routers.collect();
     by_coin(coins, routers)
 }
 
 /// Builds one coin's router, wrapped in the guard middleware.
-fn of_coin(app: App, compatible: Router<App>, miners: Router) -> Router {
+fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
     let (resources, _) = routes::resources().split_for_parts();
     Router::new()
         .route("/", get(site::show))
         .route("/livez", get(health::livez))
         .route("/readyz", get(health::readyz))
         .route("/metrics", get(metrics::show))
-        .route(document::PATH, get(document::show))
+        .route(openapi::PATH, get(openapi::show))
         .merge(resources)
         .merge(compatible)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))

@@ -2,17 +2,17 @@
 //!
 //! A handler is registered once, for both routing and the OpenAPI document.
 
-pub(crate) mod asking;
 mod blocks;
-mod books;
 mod branding;
 mod coins;
+pub(crate) mod common;
 mod connect;
 mod destinations;
 mod downloads;
 mod events;
 mod incentives;
 mod incidents;
+mod ledger;
 mod miners;
 mod network;
 mod nodes;
@@ -25,10 +25,10 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::{accounts, groups, notices};
+use crate::{accounts, groups, notifications};
 
-pub(crate) use asking::method_not_allowed;
-pub(crate) use books::simulate_block;
+pub(crate) use common::method_not_allowed;
+pub(crate) use ledger::simulate_block;
 #[cfg(test)]
 pub(crate) use miners::rewards_of;
 
@@ -48,9 +48,9 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(network::network_fees))
         .routes(routes!(nodes::nodes))
         .routes(routes!(incidents::incidents))
-        .routes(routes!(books::reserve))
-        .routes(routes!(books::journal))
-        .routes(routes!(books::window_shares))
+        .routes(routes!(ledger::reserve))
+        .routes(routes!(ledger::journal))
+        .routes(routes!(ledger::window_shares))
         .routes(routes!(miners::miners))
         .routes(routes!(miners::top_miners))
         .routes(routes!(miners::miner))
@@ -63,14 +63,14 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(miners::miner_payouts))
         .routes(routes!(miners::miner_sales))
         .routes(routes!(miners::miner_earnings))
-        .routes(routes!(books::statement))
+        .routes(routes!(ledger::statement))
         .routes(routes!(downloads::statement_csv))
         .routes(routes!(downloads::yearly_csv))
         .routes(routes!(series::miner_series))
         .routes(routes!(blocks::blocks))
         .routes(routes!(blocks::block))
         .routes(routes!(blocks::block_shares))
-        .routes(routes!(books::block_proof))
+        .routes(routes!(ledger::block_proof))
         .routes(routes!(payouts::payouts))
         .routes(routes!(payouts::payout))
         .routes(routes!(events::events))
@@ -78,5 +78,5 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .merge(owners::resources())
         .merge(accounts::resources())
         .merge(groups::resources())
-        .merge(notices::resources())
+        .merge(notifications::resources())
 }

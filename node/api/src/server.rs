@@ -23,13 +23,13 @@ use tokio::sync::watch;
 
 use crate::accounts::Accounts;
 use crate::control::ClusterControl;
-use crate::facts::{About, LiveFacts};
 use crate::issuer::TokenIssuer;
+use crate::node_info::{NodeInfoSource, PoolMetadata};
 use crate::router;
 use crate::site::SiteFile;
-use accept::{Bounds, Door, Listening};
+use accept::{Acceptor, Listener, ListenerLimits};
 use apps::Shared;
-use serving::Patience;
+use serving::ConnectionTimeouts;
 use tls::TlsPort;
 
 pub use tls::ApiTls;
@@ -99,11 +99,11 @@ impl ApiConfig {
         }
     }
 
-    fn bounds(&self) -> Bounds {
-        Bounds {
+    fn limits(&self) -> ListenerLimits {
+        ListenerLimits {
             connections_max: self.connections_max,
             connections_per_ip_max: self.connections_per_ip_max,
-            patience: Patience {
+            timeouts: ConnectionTimeouts {
                 header_timeout: Duration::from_millis(self.header_timeout_ms),
                 connection_age_max: Duration::from_millis(self.connection_age_ms_max),
             },
@@ -114,13 +114,13 @@ impl ApiConfig {
 }
 
 /// The API's dependencies.
-pub struct ApiParts {
+pub struct ApiDeps {
     /// Used for reads and to propose owners' changes.
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time, used to compute ages.
     pub clock: Arc<dyn Clock>,
     /// The coins, starting with the default coin. Each is served as soon as it is in the ledger.
-    pub coins: Vec<CoinParts>,
+    pub coins: Vec<CoinDeps>,
     /// The dashboard's files. Empty if the dashboard was not built.
     pub site: Vec<SiteFile>,
     /// Routes for miners, served alongside the API's own.
@@ -136,16 +136,16 @@ pub struct ApiParts {
 }
 
 /// The API's dependencies for one coin.
-pub struct CoinParts {
+pub struct CoinDeps {
     pub id: CoinId,
     /// Live state of the running process.
-    pub live: Arc<dyn LiveFacts>,
+    pub live: Arc<dyn NodeInfoSource>,
     /// The other nodes' status for this coin.
     pub control: Arc<dyn ClusterControl>,
     /// Provides randomness and validates addresses and signatures.
     pub issuer: Arc<dyn TokenIssuer>,
     /// The operator's description of the pool.
-    pub about: About,
+    pub about: PoolMetadata,
     /// The coin's metrics, to which the API adds its own. The default coin's registry also holds
     /// the process metrics.
     pub registry: Registry,
@@ -172,8 +172,8 @@ pub enum ApiError {
 
 /// A running API server. Dropping it aborts it; [`ApiServer::shutdown`] stops it gracefully.
 pub struct ApiServer {
-    first: Listening,
-    others: Vec<Listening>,
+    first: Listener,
+    others: Vec<Listener>,
 }
 
 impl ApiServer {
@@ -183,21 +183,21 @@ impl ApiServer {
     ///
     /// Fails if an address cannot be bound, the first coin is not the default coin, or a registry
     /// already has the API's metrics.
-    pub async fn start(config: ApiConfig, mut parts: ApiParts) -> Result<Self, ApiError> {
+    pub async fn start(config: ApiConfig, mut deps: ApiDeps) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
-        let tls = parts.tls.take();
-        let mut router = make_router(&config, parts, stopped)?;
+        let tls = deps.tls.take();
+        let mut router = build_router(&config, deps, stopped)?;
         if let Some(tls) = &tls {
-            router = https::lead(router, tls, &config.proxied_from);
+            router = https::with_https_policy(router, tls, &config.proxied_from);
         }
         let port = tls.map(|tls| TlsPort::new(tls.certificate)).transpose();
         let port = port.map_err(ApiError::Tls)?;
-        let door = Door::new(router, port, config.bounds());
+        let acceptor = Acceptor::new(router, port, config.limits());
         let listen = async |address| {
-            let listening = Listening::start(address, door.clone(), stop.clone()).await;
-            let listening = listening.map_err(|source| ApiError::Listen { address, source })?;
-            tracing::info!(local_addr = %listening.local_addr(), "serving the API");
-            Ok::<_, ApiError>(listening)
+            let listener = Listener::start(address, acceptor.clone(), stop.clone()).await;
+            let listener = listener.map_err(|source| ApiError::Listen { address, source })?;
+            tracing::info!(local_addr = %listener.local_addr(), "serving the API");
+            Ok::<_, ApiError>(listener)
         };
         let first = listen(config.listen).await?;
         let mut others = Vec::new();
@@ -212,8 +212,8 @@ impl ApiServer {
         self.first.local_addr()
     }
 
-    pub fn further_addresses(&self) -> Vec<SocketAddr> {
-        self.others.iter().map(Listening::local_addr).collect()
+    pub fn additional_addresses(&self) -> Vec<SocketAddr> {
+        self.others.iter().map(Listener::local_addr).collect()
     }
 
     /// Stops listening and waits up to the configured timeout for in-flight requests. Afterwards
@@ -227,14 +227,14 @@ impl ApiServer {
     }
 }
 
-fn make_router(
+fn build_router(
     config: &ApiConfig,
-    parts: ApiParts,
+    deps: ApiDeps,
     stopped: watch::Receiver<bool>,
 ) -> Result<Router, ApiError> {
-    let shared = Shared::new(config, &parts, stopped)?;
-    let apps: Result<Vec<_>, _> = parts.coins.iter().map(|coin| shared.app(coin)).collect();
+    let shared = Shared::new(config, &deps, stopped)?;
+    let apps: Result<Vec<_>, _> = deps.coins.iter().map(|coin| shared.app(coin)).collect();
     let apps = apps.map_err(ApiError::RegisterMetrics)?;
     let coins = Arc::clone(&shared.coins);
-    Ok(router::router(coins, apps, &parts.miners))
+    Ok(router::router(coins, apps, &deps.miners))
 }

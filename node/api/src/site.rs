@@ -24,14 +24,14 @@ use crate::coins::split_page;
 use crate::compatibility::is_xelis_pool_path;
 use crate::dto::branding::Branding;
 use crate::reading::entity_tag;
-use crate::routes::asking::unknown_path;
+use crate::routes::common::unknown_path;
 
 const UNBUILT: &str = include_str!("site/unbuilt.html");
 
 /// Files under this prefix have content hashes in their names.
-const HASHED: &str = "/assets/";
+const HASHED_PREFIX: &str = "/assets/";
 
-const NO_PAGES: [&str; 7] =
+const NON_PAGE_PREFIXES: [&str; 7] =
     ["/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz"];
 
 /// The signing endpoint of a wallet on the user's own machine.
@@ -60,8 +60,8 @@ struct Asset {
     bytes: Bytes,
     /// Compressed on first use: most files belong to other pages or languages.
     gzipped: OnceLock<Option<Bytes>>,
-    kind: HeaderValue,
-    tag: HeaderValue,
+    content_type: HeaderValue,
+    etag: HeaderValue,
 }
 
 impl Site {
@@ -75,8 +75,8 @@ impl Site {
             "default-src 'none'; script-src {own}{}; style-src {own}{}; img-src 'self' data:; \
              font-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; \
              frame-ancestors 'none'; connect-src 'self' {XSWD}",
-            hashes_of(&text, "script"),
-            hashes_of(&text, "style"),
+            inline_hashes(&text, "script"),
+            inline_hashes(&text, "style"),
         );
         let asset =
             |file: &SiteFile| (format!("/{}", file.path), Asset::new(file.path, file.bytes));
@@ -89,7 +89,7 @@ impl Site {
 
     /// Responds with a file, the page or an error. The page's policy also allows connections to the
     /// nodes at `urls`.
-    pub(crate) async fn answer(
+    pub(crate) async fn respond(
         &self,
         method: &Method,
         uri: Uri,
@@ -103,18 +103,18 @@ impl Site {
             return unknown_path(uri).await.into_response();
         }
         if let Some(file) = self.files.get(path).filter(|_| path != "/index.html") {
-            let lifetime = match path.starts_with(HASHED) {
+            let lifetime = match path.starts_with(HASHED_PREFIX) {
                 true => "public, max-age=31536000, immutable",
                 false => "no-cache",
             };
-            return file.answer(headers, HeaderValue::from_static(lifetime));
+            return file.respond(headers, HeaderValue::from_static(lifetime));
         }
         if !is_page(&uri) {
             return unknown_path(uri).await.into_response();
         }
         let branded = branding.and_then(|branding| self.branded_page(branding));
         let page = branded.as_ref().unwrap_or(&self.page);
-        let mut page = page.answer(headers, HeaderValue::from_static("no-cache"));
+        let mut page = page.respond(headers, HeaderValue::from_static("no-cache"));
         let mut policy = self.policy.clone();
         for url in urls {
             policy.push(' ');
@@ -134,8 +134,8 @@ impl Site {
 
     /// Returns an identifier that changes whenever the page does.
     pub(crate) fn version(&self) -> String {
-        let tag = self.page.tag.to_str().unwrap_or_default();
-        tag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
+        let etag = self.page.etag.to_str().unwrap_or_default();
+        etag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
     }
 }
 
@@ -159,13 +159,13 @@ pub(crate) async fn show(
         branding
     });
     let urls = app.hub.api_urls();
-    app.site.answer(&method, uri, &headers, &urls, branding.as_ref()).await
+    app.site.respond(&method, uri, &headers, &urls, branding.as_ref()).await
 }
 
 /// Returns whether the path serves the page, rather than a file, an API response or an error.
 pub(crate) fn is_page(uri: &Uri) -> bool {
     let path = uri.path();
-    !NO_PAGES.iter().any(|start| path.starts_with(start))
+    !NON_PAGE_PREFIXES.iter().any(|start| path.starts_with(start))
         && !is_file(path)
         && !is_xelis_pool_path(path)
 }
@@ -178,8 +178,8 @@ fn is_file(path: &str) -> bool {
 
 impl Asset {
     fn new(path: &str, bytes: &[u8]) -> Self {
-        let kind = kind_of(path);
-        let is_text = !kind.starts_with("image/") || kind.starts_with("image/svg");
+        let content_type = content_type_of(path);
+        let is_text = !content_type.starts_with("image/") || content_type.starts_with("image/svg");
         let gzipped = match is_text && bytes.len() >= COMPRESSED_BYTES_MIN {
             true => OnceLock::new(),
             false => OnceLock::from(None),
@@ -187,21 +187,21 @@ impl Asset {
         Self {
             bytes: Bytes::copy_from_slice(bytes),
             gzipped,
-            kind: HeaderValue::from_static(kind),
-            tag: entity_tag(bytes),
+            content_type: HeaderValue::from_static(content_type),
+            etag: entity_tag(bytes),
         }
     }
 
-    fn answer(&self, asked: &HeaderMap, cache_control: HeaderValue) -> Response {
-        let takes_gzip = asked
+    fn respond(&self, request_headers: &HeaderMap, cache_control: HeaderValue) -> Response {
+        let takes_gzip = request_headers
             .get_all(header::ACCEPT_ENCODING)
             .iter()
             .filter_map(|value| value.to_str().ok())
-            .any(takes_gzip);
+            .any(is_gzip_accepted);
         let mut headers = HeaderMap::new();
-        headers.insert(header::CONTENT_TYPE, self.kind.clone());
+        headers.insert(header::CONTENT_TYPE, self.content_type.clone());
         headers.insert(header::CACHE_CONTROL, cache_control);
-        headers.insert(header::ETAG, self.tag.clone());
+        headers.insert(header::ETAG, self.etag.clone());
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         let gzipped = takes_gzip.then(|| self.gzipped.get_or_init(|| gzip(&self.bytes)));
         let body = match gzipped.and_then(Option::as_ref) {
@@ -216,11 +216,11 @@ impl Asset {
 }
 
 /// Returns whether an `Accept-Encoding` value lists gzip with a non-zero weight.
-fn takes_gzip(encodings: &str) -> bool {
+fn is_gzip_accepted(encodings: &str) -> bool {
     encodings.split(',').any(|encoding| {
         let (name, weight) = encoding.split_once(';').unwrap_or((encoding, ""));
-        let is_refused = matches!(weight.trim(), "q=0" | "q=0.0" | "q=0.00" | "q=0.000");
-        name.trim().eq_ignore_ascii_case("gzip") && !is_refused
+        let is_excluded = matches!(weight.trim(), "q=0" | "q=0.0" | "q=0.00" | "q=0.000");
+        name.trim().eq_ignore_ascii_case("gzip") && !is_excluded
     })
 }
 
@@ -230,7 +230,7 @@ fn gzip(bytes: &[u8]) -> Option<Bytes> {
     Some(encoder.finish().ok()?.into())
 }
 
-fn kind_of(path: &str) -> &'static str {
+fn content_type_of(path: &str) -> &'static str {
     match path.rsplit('.').next().unwrap_or_default() {
         "html" => "text/html; charset=utf-8",
         "js" | "mjs" => "text/javascript; charset=utf-8",
@@ -249,7 +249,7 @@ fn kind_of(path: &str) -> &'static str {
 
 /// Returns the hash sources that allow the page's inline `name` elements and no others. Elements
 /// that only reference a file are empty and are skipped.
-fn hashes_of(html: &str, name: &str) -> String {
+fn inline_hashes(html: &str, name: &str) -> String {
     let (open, close) = (format!("<{name}"), format!("</{name}>"));
     let mut hashes = Vec::new();
     let mut rest = html;
@@ -274,7 +274,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_of_a_program_without_the_dashboard_loads_nothing_and_says_what_to_do() {
+    fn placeholder_page_is_self_contained_and_explains_the_build() {
         assert!(UNBUILT.contains("make dashboard"));
         for attribute in ["src=", "http://", "https://", "style=", "onclick", "innerHTML"] {
             assert!(!UNBUILT.contains(attribute), "{attribute} in the page");
@@ -285,25 +285,25 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_written_in_the_page_is_hashed() {
+    fn only_inline_elements_are_hashed() {
         let html = "<script>a()</script><script type=\"module\" src=\"/assets/x.js\"></script>\
                     <style>b{}</style>";
         let script = format!("'sha256-{}'", STANDARD.encode(Sha256::digest("a()")));
-        assert_eq!(hashes_of(html, "script"), script);
-        assert_eq!(hashes_of("<script", "script"), "");
-        assert_eq!(hashes_of("<script>never closed", "script"), "");
+        assert_eq!(inline_hashes(html, "script"), script);
+        assert_eq!(inline_hashes("<script", "script"), "");
+        assert_eq!(inline_hashes("<script>never closed", "script"), "");
     }
 
     #[test]
-    fn gzip_is_sent_to_whoever_takes_it() {
-        for (encodings, takes) in [
+    fn accept_encoding_is_checked_for_gzip() {
+        for (encodings, accepts) in [
             ("gzip", true),
             ("br, GZIP;q=0.5", true),
             ("br", false),
             ("gzip;q=0", false),
             ("", false),
         ] {
-            assert_eq!(takes_gzip(encodings), takes, "{encodings}");
+            assert_eq!(is_gzip_accepted(encodings), accepts, "{encodings}");
         }
     }
 }

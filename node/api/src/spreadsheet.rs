@@ -15,9 +15,9 @@ const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠
 const ROW_BYTES: usize = 1_024;
 
 /// Writes CSV rows, escaping formulas.
-pub struct TableWriter<W: Write>(Writer<W>);
+pub struct CsvWriter<W: Write>(Writer<W>);
 
-impl<W: Write> TableWriter<W> {
+impl<W: Write> CsvWriter<W> {
     pub fn new(out: W) -> Self {
         Self(Writer::from_writer(out))
     }
@@ -75,9 +75,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_people_wrote_stays_text_and_numbers_stay_numbers() {
+    fn formulas_are_escaped_and_numbers_are_not() {
         let mut out = Vec::new();
-        let mut table = TableWriter::new(&mut out);
+        let mut table = CsvWriter::new(&mut out);
         table.write_record(["=1+1", "@SUM(A1)", "-100", "+1 for X"]).unwrap();
         table.write_record(["\t=1", "＝1", "a=1", "'"]).unwrap();
         table.serialize(&("-2+3", -5, None::<u64>, "a,b")).unwrap();

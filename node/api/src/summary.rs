@@ -14,22 +14,22 @@ use tokio::time::Instant;
 use crate::dto::pool::{PayoutQueue, Pool};
 
 /// How long a payout queue count is reused while the ledger advances.
-const QUEUE_REUSE: Duration = Duration::from_secs(1);
+const QUEUE_TTL: Duration = Duration::from_secs(1);
 
 /// The most recently read summary.
 #[derive(Default)]
-pub(crate) struct PoolKept {
-    newest: Mutex<Option<Kept>>,
+pub(crate) struct PoolCache {
+    newest: Mutex<Option<CacheEntry>>,
 }
 
 #[derive(Clone)]
-struct Kept {
+struct CacheEntry {
     index: u64,
     pool: Pool,
     queue_counted: Instant,
 }
 
-impl PoolKept {
+impl PoolCache {
     /// Returns the summary as of `view`, with a payout queue counted at `min_index` or later.
     pub(crate) fn read(
         &self,
@@ -37,30 +37,30 @@ impl PoolKept {
         min_index: Option<u64>,
     ) -> Result<Pool, StateError> {
         let index = view.index()?;
-        let kept = self.newest().clone();
-        let kept = kept.filter(|kept| kept.is_queue_good(index, min_index));
-        let (queue, queue_counted) = match kept {
-            Some(kept) if kept.index == index => return Ok(kept.pool),
-            Some(kept) => (kept.pool.payouts.queue, kept.queue_counted),
+        let cached = self.newest().clone();
+        let cached = cached.filter(|cached| cached.is_queue_fresh(index, min_index));
+        let (queue, queue_counted) = match cached {
+            Some(cached) if cached.index == index => return Ok(cached.pool),
+            Some(cached) => (cached.pool.payouts.queue, cached.queue_counted),
             None => (PayoutQueue::read(view)?, Instant::now()),
         };
         let pool = Pool::with_queue(view, queue)?;
-        *self.newest() = Some(Kept { index, pool: pool.clone(), queue_counted });
+        *self.newest() = Some(CacheEntry { index, pool: pool.clone(), queue_counted });
         Ok(pool)
     }
 
-    fn newest(&self) -> MutexGuard<'_, Option<Kept>> {
+    fn newest(&self) -> MutexGuard<'_, Option<CacheEntry>> {
         self.newest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Kept {
-    fn is_queue_good(&self, index: u64, min_index: Option<u64>) -> bool {
+impl CacheEntry {
+    fn is_queue_fresh(&self, index: u64, min_index: Option<u64>) -> bool {
         let counted_at = self.pool.payouts.queue.index;
-        let is_new = self.queue_counted.elapsed() < QUEUE_REUSE;
+        let is_recent = self.queue_counted.elapsed() < QUEUE_TTL;
         // A count from a later index would be ahead of this view.
-        let is_of_view = counted_at == index;
-        is_of_view || (is_new && counted_at < index && counted_at >= min_index.unwrap_or(0))
+        let is_same_index = counted_at == index;
+        is_same_index || (is_recent && counted_at < index && counted_at >= min_index.unwrap_or(0))
     }
 }
 

@@ -15,65 +15,65 @@ const BLOCKS_MAX: u64 = 1_000;
 const RECORDS_MAX: usize = 512;
 
 /// A record's block number and first miner number.
-type Place = (u64, u64);
+type RecordKey = (u64, u64);
 
 #[derive(Default)]
-pub(crate) struct WeightsKept {
-    records: Mutex<BTreeMap<Place, Kept>>,
+pub(crate) struct WeightsCache {
+    records: Mutex<BTreeMap<RecordKey, CachedRecord>>,
 }
 
 #[derive(Clone)]
-struct Kept {
+struct CachedRecord {
     /// No miner from the record's first up to this one is in another record.
     covers_to: u64,
     weights: Arc<FrozenWeights>,
 }
 
-impl WeightsKept {
+impl WeightsCache {
     /// Returns a miner's weight in a block, or 0 if it has none or the ledger has pruned it.
     /// `blocks` is the number of blocks in the view.
-    pub(crate) fn of(
+    pub(crate) fn weight_of(
         &self,
         view: &LedgerView<'_>,
         block: u64,
         miner: u64,
         blocks: u64,
     ) -> Result<u128, StateError> {
-        let is_new = block.saturating_add(BLOCKS_MAX) > blocks;
-        if is_new && let Some(weights) = self.known(block, miner) {
-            return Ok(weights.of(miner));
+        let is_recent = block.saturating_add(BLOCKS_MAX) > blocks;
+        if is_recent && let Some(weights) = self.get(block, miner) {
+            return Ok(weights.weight(miner));
         }
         let Some(weights) = view.weights_around(block, miner)? else {
             return Ok(0);
         };
-        let weight = weights.of(miner);
-        if is_new {
-            self.keep(block, miner, weights);
+        let weight = weights.weight(miner);
+        if is_recent {
+            self.insert(block, miner, weights);
         }
         Ok(weight)
     }
 
-    fn records(&self) -> MutexGuard<'_, BTreeMap<Place, Kept>> {
+    fn records(&self) -> MutexGuard<'_, BTreeMap<RecordKey, CachedRecord>> {
         self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn known(&self, block: u64, miner: u64) -> Option<Arc<FrozenWeights>> {
+    fn get(&self, block: u64, miner: u64) -> Option<Arc<FrozenWeights>> {
         let records = self.records();
-        let (_, kept) = records.range((block, 0)..=(block, miner)).next_back()?;
-        (miner <= kept.covers_to).then(|| Arc::clone(&kept.weights))
+        let (_, cached) = records.range((block, 0)..=(block, miner)).next_back()?;
+        (miner <= cached.covers_to).then(|| Arc::clone(&cached.weights))
     }
 
     /// Caches a record. If the cache is full, evicts a record of the oldest block.
-    fn keep(&self, block: u64, miner: u64, weights: FrozenWeights) {
-        let place = (block, weights.first_miner());
+    fn insert(&self, block: u64, miner: u64, weights: FrozenWeights) {
+        let key = (block, weights.first_miner());
         let covers_to = weights.last_miner().max(miner);
         let mut records = self.records();
-        if let Some(kept) = records.get_mut(&place) {
-            kept.covers_to = kept.covers_to.max(covers_to);
+        if let Some(cached) = records.get_mut(&key) {
+            cached.covers_to = cached.covers_to.max(covers_to);
             return;
         }
         let weights = Arc::new(weights);
-        records.insert(place, Kept { covers_to, weights });
+        records.insert(key, CachedRecord { covers_to, weights });
         if records.len() > RECORDS_MAX {
             records.pop_first();
         }

@@ -16,7 +16,7 @@ use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::is_key;
 
 use crate::cache::Cache;
-use crate::error::Failure;
+use crate::error::ArchiverError;
 use crate::format::{Footer, memory_bytes};
 
 const FOOTER_CACHE_BYTES: usize = 16 << 20;
@@ -58,7 +58,7 @@ impl ArchiveDirectory {
     /// Checks that a file exists, has the expected size and is not known to be damaged.
     ///
     /// The content is hashed only if the file has changed since it was last read.
-    pub fn probe(&self, file: &ArchiveFile) -> Result<(), Failure> {
+    pub fn probe(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let is_known = self.hashes.lock().contains_key(&file.name);
         match is_known {
             true => self.open_verified(file).map(drop),
@@ -67,14 +67,14 @@ impl ArchiveDirectory {
     }
 
     /// Reads the whole file and compares its hash with the one in the ledger.
-    pub fn check(&self, file: &ArchiveFile) -> Result<(), Failure> {
+    pub fn check(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let (opened, stamp) = self.open(file)?;
         self.rehash(file, &opened, stamp)
     }
 
     /// Checks a file's hash, decodes the file, and compares its rows with the content hash in the
     /// ledger.
-    pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), Failure> {
+    pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), ArchiverError> {
         self.check(file)?;
         let (opened, _) = self.open(file)?;
         let decoded = Footer::read(&opened, table).and_then(|footer| {
@@ -88,90 +88,90 @@ impl ArchiveDirectory {
         });
         match decoded {
             Ok(content) if has_content(file, &content) => Ok(()),
-            Ok(_) => Err(Failure::wrong_rows(&file.name, "its content hash differs")),
-            Err(_) => Err(Failure::wrong_rows(&file.name, "it cannot be decoded")),
+            Ok(_) => Err(ArchiverError::wrong_rows(&file.name, "its content hash differs")),
+            Err(_) => Err(ArchiverError::wrong_rows(&file.name, "it cannot be decoded")),
         }
     }
 
-    pub(crate) fn path(&self, name: &str) -> Result<PathBuf, Failure> {
+    pub(crate) fn path(&self, name: &str) -> Result<PathBuf, ArchiverError> {
         match is_key(name) {
             true => Ok(self.root.join(name)),
-            false => Err(Failure::damaged(name, "its name is invalid")),
+            false => Err(ArchiverError::damaged(name, "its name is invalid")),
         }
     }
 
     /// Creates the temporary file in the directory of `name`. Only that coin's archiver writes
     /// there.
-    pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), Failure> {
+    pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), ArchiverError> {
         let path = self.path(name)?.with_file_name(PARTIAL);
         let parent = path.parent().unwrap_or(&self.root);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(parent);
-        created.map_err(Failure::file("create", parent))?;
+        created.map_err(ArchiverError::file("create", parent))?;
         let mut options = File::options();
         options.write(true).create(true).truncate(true).mode(0o600);
-        let file = options.open(&path).map_err(Failure::file("create", &path))?;
+        let file = options.open(&path).map_err(ArchiverError::file("create", &path))?;
         Ok((file, path))
     }
 
     /// Verifies the temporary file and durably renames it to the name of `file`.
-    pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), Failure> {
-        let opened = File::open(partial).map_err(Failure::file("open", partial))?;
-        let hash = hash_of(&opened).map_err(Failure::file("read", partial))?;
+    pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), ArchiverError> {
+        let opened = File::open(partial).map_err(ArchiverError::file("open", partial))?;
+        let hash = hash_of(&opened).map_err(ArchiverError::file("read", partial))?;
         if file.hash != hash {
-            return Err(Failure::damaged(&file.name, WRONG_HASH));
+            return Err(ArchiverError::damaged(&file.name, WRONG_HASH));
         }
-        opened.sync_all().map_err(Failure::file("sync", partial))?;
+        opened.sync_all().map_err(ArchiverError::file("sync", partial))?;
         let path = self.path(&file.name)?;
-        std::fs::rename(partial, &path).map_err(Failure::file("rename to", &path))?;
+        std::fs::rename(partial, &path).map_err(ArchiverError::file("rename to", &path))?;
         // Any directory up to the root may be newly created, so sync them all.
         let parents = path.ancestors().skip(1).take(file.name.split('/').count() + 1);
         for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
             let synced = File::open(parent).and_then(|directory| directory.sync_all());
-            synced.map_err(Failure::file("sync", parent))?;
+            synced.map_err(ArchiverError::file("sync", parent))?;
         }
-        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
         let known = (stamp_of(&metadata), hash);
         self.hashes.lock().insert(file.name.clone(), known);
         Ok(())
     }
 
     /// Opens a file and checks its size.
-    pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), Failure> {
+    pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), ArchiverError> {
         let path = self.path(&file.name)?;
         let opened = File::open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => Failure::Missing { name: file.name.clone() },
-            _ => Failure::file("open", &path)(error),
+            ErrorKind::NotFound => ArchiverError::Missing { name: file.name.clone() },
+            _ => ArchiverError::file("open", &path)(error),
         })?;
-        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
         match metadata.len() == file.size_bytes {
             true => Ok((opened, stamp_of(&metadata))),
-            false => Err(Failure::damaged(&file.name, WRONG_SIZE)),
+            false => Err(ArchiverError::damaged(&file.name, WRONG_SIZE)),
         }
     }
 
     /// Opens a file, verifying its hash unless that was done since the file last changed.
-    fn open_verified(&self, file: &ArchiveFile) -> Result<File, Failure> {
+    fn open_verified(&self, file: &ArchiveFile) -> Result<File, ArchiverError> {
         let (opened, stamp) = self.open(file)?;
         let known = self.hashes.lock().get(&file.name).copied();
         match known.filter(|(known, _)| *known == stamp) {
             Some((_, hash)) if file.hash == hash => {}
-            Some(_) => return Err(Failure::damaged(&file.name, WRONG_HASH)),
+            Some(_) => return Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
             None => self.rehash(file, &opened, stamp)?,
         }
         Ok(opened)
     }
 
-    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), Failure> {
+    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), ArchiverError> {
         let hash = hash_of(opened);
         // Cache a read failure as a wrong hash, so that a file with unreadable sectors is replaced
         // too.
         let known = (stamp, hash.as_ref().copied().unwrap_or_default());
         self.hashes.lock().insert(file.name.clone(), known);
         let path = self.path(&file.name)?;
-        let hash = hash.map_err(Failure::file("read", &path))?;
+        let hash = hash.map_err(ArchiverError::file("read", &path))?;
         match file.hash == hash {
             true => Ok(()),
-            false => Err(Failure::damaged(&file.name, WRONG_HASH)),
+            false => Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
         }
     }
 
@@ -181,12 +181,12 @@ impl ArchiveDirectory {
         table: Table,
         start: &[Value],
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), ArchiverError> {
         let opened = self.open_verified(file)?;
         let footer = self.footers.get_or_load(file.hash.clone(), || {
             let footer = Footer::read(&opened, table)?;
             let size_bytes = footer.memory_bytes();
-            Ok::<_, Failure>((footer, size_bytes))
+            Ok::<_, ArchiverError>((footer, size_bytes))
         })?;
         let key = match start.first() {
             Some(Value::Unsigned(key)) => *key,
@@ -196,7 +196,7 @@ impl ArchiveDirectory {
             let rows = self.groups.get_or_load((file.hash.clone(), group), || {
                 let rows = footer.rows(&opened, group)?;
                 let size_bytes = memory_bytes(&rows);
-                Ok::<_, Failure>((rows, size_bytes))
+                Ok::<_, ArchiverError>((rows, size_bytes))
             })?;
             let first = rows.partition_point(|row| row.iter().take(start.len()).lt(start.iter()));
             if rows[first..].iter().any(|row| visit(row.clone()).is_break()) {
@@ -216,7 +216,7 @@ impl Archive for ArchiveDirectory {
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError> {
         let visited = self.visit_rows(file, table, start, visit);
-        if let Err(Failure::Format(_)) = visited {
+        if let Err(ArchiverError::Format(_)) = visited {
             // The file may be silently corrupted. Rehashing records that, which triggers its
             // replacement.
             self.check(file)?;

@@ -10,25 +10,17 @@ use raftpool_storage::StorageError;
 
 /// An error from an archive operation.
 #[derive(Debug, thiserror::Error)]
-pub enum Failure {
+pub enum ArchiverError {
     /// A file listed in the ledger does not exist.
     #[error("archive file {name} is missing")]
-    Missing {
-        name: String,
-    },
+    Missing { name: String },
     /// A file does not match its metadata in the ledger.
     #[error("archive file {name} is damaged: {problem}")]
-    Damaged {
-        name: String,
-        problem: &'static str,
-    },
+    Damaged { name: String, problem: &'static str },
     /// A file has the recorded hash but does not contain the ledger's rows, so no other copy can
     /// repair it.
     #[error("archive file {name} does not match the ledger: {problem}")]
-    WrongRows {
-        name: String,
-        problem: &'static str,
-    },
+    WrongRows { name: String, problem: &'static str },
     /// A file system operation failed.
     #[error("cannot {action} {}", path.display())]
     File {
@@ -61,13 +53,13 @@ pub enum Failure {
     Interrupted,
 }
 
-impl From<StorageError> for Failure {
+impl From<StorageError> for ArchiverError {
     fn from(error: StorageError) -> Self {
         Self::Remote(Box::new(error))
     }
 }
 
-impl Failure {
+impl ArchiverError {
     /// Returns the message followed by its chain of causes.
     pub fn describe(&self) -> String {
         let first: &(dyn Error + 'static) = self;
@@ -92,8 +84,8 @@ impl Failure {
 
 /// Runs `work` on a blocking thread.
 pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, Failure> + Send + 'static,
-) -> Result<T, Failure> {
-    let done = tokio::task::spawn_blocking(work).await;
-    done.map_err(|_| Failure::Interrupted)?
+    work: impl FnOnce() -> Result<T, ArchiverError> + Send + 'static,
+) -> Result<T, ArchiverError> {
+    let joined = tokio::task::spawn_blocking(work).await;
+    joined.map_err(|_| ArchiverError::Interrupted)?
 }

@@ -19,15 +19,15 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
+mod archiver;
 mod cache;
 mod directory;
 mod error;
 mod format;
-mod keeper;
 mod peers;
 mod segment;
 
+pub use archiver::{Archiver, ArchiverDeps, Report, Step, StepHook};
 pub use directory::ArchiveDirectory;
-pub use error::Failure;
-pub use keeper::{Keeper, KeeperParts, Report, Step, StepHook};
+pub use error::ArchiverError;
 pub use peers::{Holdings, Members, Peers};

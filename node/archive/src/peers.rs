@@ -12,7 +12,7 @@ use raftpool_proto::node::archive_request::Request;
 use raftpool_proto::node::{ArchiveRead, ArchiveRequest, ArchiveResponse};
 
 use crate::directory::ArchiveDirectory;
-use crate::error::{Failure, blocking};
+use crate::error::{ArchiverError, blocking};
 
 /// Small enough not to delay other requests on the same connection.
 const CHUNK_BYTES: u64 = 512 << 10;
@@ -31,7 +31,11 @@ pub trait Peers: Send + Sync + 'static {
 
     /// Sends a request to a node's [`Holdings::respond`]. Returns `None` if no response arrives
     /// before the deadline. All requests are read-only.
-    fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>>;
+    fn request(
+        &self,
+        node_id: u64,
+        request: ArchiveRequest,
+    ) -> BoxFuture<'_, Option<ArchiveResponse>>;
 }
 
 /// A node's archive directory, and the segments of each coin that its archivers have verified.
@@ -74,7 +78,7 @@ impl Holdings {
         segments.into_iter().map(|segment| segment.hash).collect()
     }
 
-    fn chunk(&self, read: ArchiveRead) -> Result<Vec<u8>, Failure> {
+    fn chunk(&self, read: ArchiveRead) -> Result<Vec<u8>, ArchiverError> {
         let file = ArchiveFile {
             name: read.name,
             size_bytes: read.size_bytes,
@@ -87,7 +91,7 @@ impl Holdings {
         let mut data = vec![0; length as usize];
         let path = self.directory.path(&file.name)?;
         let filled = opened.read_exact_at(&mut data, read.offset_bytes);
-        filled.map_err(Failure::file("read", &path))?;
+        filled.map_err(ArchiverError::file("read", &path))?;
         Ok(data)
     }
 }

@@ -10,7 +10,7 @@ use raftpool_ledger::command::{ArchiveFile, SegmentRange};
 use raftpool_ledger::view::LedgerView;
 
 use crate::directory::{ArchiveDirectory, has_content, hash_of};
-use crate::error::Failure;
+use crate::error::ArchiverError;
 use crate::format::TableWriter;
 
 /// Rows per read. Keeps each read's state snapshot short-lived.
@@ -20,7 +20,7 @@ const EXTENSION: &str = "parquet";
 const NAME_HASH_BYTES: usize = 8;
 
 /// Receives the rows of a table in order.
-pub(crate) type RowSink<'a> = &'a mut dyn FnMut(Row) -> Result<(), Failure>;
+pub(crate) type RowSink<'a> = &'a mut dyn FnMut(Row) -> Result<(), ArchiverError>;
 
 /// Writes one table of a segment as `COIN/TABLE/NUMBER-MONTH-HASH.parquet`.
 pub(crate) fn write_table(
@@ -29,7 +29,7 @@ pub(crate) fn write_table(
     coin_name: &str,
     range: &SegmentRange,
     table: Table,
-) -> Result<ArchiveFile, Failure> {
+) -> Result<ArchiveFile, ArchiverError> {
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
     write_rows(directory, &stem, table, |sink| each_row(cluster, range, table, sink))
@@ -39,8 +39,8 @@ pub(crate) fn write_rows(
     directory: &ArchiveDirectory,
     stem: &str,
     table: Table,
-    produce: impl FnOnce(RowSink<'_>) -> Result<(), Failure>,
-) -> Result<ArchiveFile, Failure> {
+    produce: impl FnOnce(RowSink<'_>) -> Result<(), ArchiverError>,
+) -> Result<ArchiveFile, ArchiverError> {
     let (out, partial) = directory.create_partial(stem)?;
     let (mut writer, mut content) = (TableWriter::new(table, out)?, ContentHash::new(table));
     produce(&mut |row: Row| {
@@ -49,11 +49,11 @@ pub(crate) fn write_rows(
     })?;
     let metadata = writer.finish()?.metadata();
     let hash = File::open(&partial).and_then(|written| hash_of(&written));
-    let hash = hash.map_err(Failure::file("read", &partial))?;
+    let hash = hash.map_err(ArchiverError::file("read", &partial))?;
     let file = ArchiveFile {
         table: table.name().into(),
         name: format!("{stem}-{}.{EXTENSION}", hex::encode(&hash[..NAME_HASH_BYTES])),
-        size_bytes: metadata.map_err(Failure::file("inspect", &partial))?.len(),
+        size_bytes: metadata.map_err(ArchiverError::file("inspect", &partial))?.len(),
         hash: hash.to_vec(),
         rows: content.rows(),
         content_hash: content.finish().to_vec(),
@@ -67,7 +67,7 @@ pub(crate) fn compare(
     directory: &ArchiveDirectory,
     cluster: &dyn Cluster,
     segment: &Segment,
-) -> Result<(), Failure> {
+) -> Result<(), ArchiverError> {
     for (table, file) in Table::ALL.into_iter().zip(&segment.files) {
         directory.check_rows(file, table)?;
         let mut content = ContentHash::new(table);
@@ -76,7 +76,7 @@ pub(crate) fn compare(
             Ok(())
         })?;
         if !has_content(file, &content) {
-            return Err(Failure::wrong_rows(&file.name, "this node has other rows"));
+            return Err(ArchiverError::wrong_rows(&file.name, "this node has other rows"));
         }
     }
     Ok(())
@@ -89,18 +89,18 @@ pub(crate) fn compare(
 pub(crate) fn set_aside_others(
     directory: &ArchiveDirectory,
     segment: &Segment,
-) -> Result<(), Failure> {
+) -> Result<(), ArchiverError> {
     let prefix = format!("{:04}-", segment.range.number);
     for file in &segment.files {
         let own = directory.path(&file.name)?;
         let Some(parent) = own.parent() else { continue };
-        for entry in std::fs::read_dir(parent).map_err(Failure::file("list", parent))? {
-            let entry = entry.map_err(Failure::file("list", parent))?;
+        for entry in std::fs::read_dir(parent).map_err(ArchiverError::file("list", parent))? {
+            let entry = entry.map_err(ArchiverError::file("list", parent))?;
             let path = entry.path();
             let is_table = path.extension().is_some_and(|found| found == EXTENSION);
             if is_table && path != own && entry.file_name().to_string_lossy().starts_with(&prefix) {
                 let renamed = std::fs::rename(&path, path.with_extension("superseded"));
-                renamed.map_err(Failure::file("rename", &path))?;
+                renamed.map_err(ArchiverError::file("rename", &path))?;
             }
         }
     }
@@ -112,7 +112,7 @@ fn each_row(
     range: &SegmentRange,
     table: Table,
     sink: RowSink<'_>,
-) -> Result<(), Failure> {
+) -> Result<(), ArchiverError> {
     let mut last: Option<Row> = None;
     loop {
         let page = read(cluster, |state| {

@@ -4,8 +4,8 @@
 
 use std::process::ExitCode;
 
-use raftpool::node::Interference;
+use raftpool::node::TestHooks;
 
 fn main() -> ExitCode {
-    raftpool::command::main(raftpool_embedded::embedded(), Interference::none)
+    raftpool::command::main(raftpool_embedded::embedded(), TestHooks::none)
 }

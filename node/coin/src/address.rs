@@ -18,7 +18,7 @@ pub trait Addresses: Send + Sync + 'static {
 
     /// Checks that a signature is well formed, for coins that report this separately from a
     /// mismatch.
-    fn check_signature_form(&self, _signature: &str) -> Result<(), String> {
+    fn check_signature_format(&self, _signature: &str) -> Result<(), String> {
         Ok(())
     }
 }

@@ -53,7 +53,7 @@ pub trait Mining: Payees {
 
     /// Returns the reason if the job is unusable through no fault of the miner, such as a lost
     /// daemon or an unsupported fork. The job's shares are rejected as stale with this message.
-    fn withdrawal(&self, job: &Self::Job) -> Option<&'static str>;
+    fn withdrawal_reason(&self, job: &Self::Job) -> Option<&'static str>;
 
     /// Returns a value that uniquely identifies the work.
     ///

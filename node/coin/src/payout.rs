@@ -13,7 +13,9 @@ mod wallet;
 
 use std::sync::Arc;
 
-pub use chain::{Answer, Attribution, NonceSource, OutputSource, PayoutChain, Slots, SyncStatus};
+pub use chain::{
+    Attribution, NonceSource, OutputSource, PayoutChain, Slots, SubmitStatus, SyncStatus,
+};
 pub use daemon::{ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip};
 pub use wallet::{
     EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet,

@@ -37,7 +37,7 @@ const RECHECK_MS: u64 = 30_000;
 
 /// Dependencies of a [`Driver`].
 #[derive(Clone)]
-pub struct DriverParts {
+pub struct DriverDeps {
     pub id: ProviderId,
     /// The provider's client, or the reason why this node has none.
     pub provider: Result<Arc<dyn Provider>, String>,
@@ -52,13 +52,13 @@ pub struct DriverParts {
 
 /// Reserves, sends and reconciles sales while this node is the leader.
 pub struct Driver {
-    parts: DriverParts,
-    tenure: Tenure,
+    deps: DriverDeps,
+    leader_state: LeaderState,
 }
 
 /// In-memory state for one term of leadership.
 #[derive(Default)]
-struct Tenure {
+struct LeaderState {
     /// `None` until the node has caught up with the log.
     term: Option<u64>,
     next_check_ms: u64,
@@ -88,7 +88,7 @@ struct Snapshot {
 
 /// An error that ends a step early.
 #[derive(Debug, thiserror::Error)]
-enum Interrupted {
+enum StepError {
     #[error(transparent)]
     Provider(#[from] ProviderError),
     #[error(transparent)]
@@ -97,11 +97,11 @@ enum Interrupted {
     Read(#[from] ReadError),
 }
 
-type Step<T = ()> = Result<T, Interrupted>;
+type Step<T = ()> = Result<T, StepError>;
 
 impl Driver {
-    pub fn new(parts: DriverParts) -> Self {
-        Self { parts, tenure: Tenure::default() }
+    pub fn new(deps: DriverDeps) -> Self {
+        Self { deps, leader_state: LeaderState::default() }
     }
 
     /// Runs a step every second and reports the current alarms after each. Never returns; the
@@ -116,21 +116,21 @@ impl Driver {
     /// Performs all due work and returns the current alarms. Does nothing unless this node is the
     /// leader.
     pub async fn step(&mut self) -> Vec<Alarm> {
-        let (id, leadership) = (self.parts.id, self.parts.cluster.leadership());
+        let (id, leadership) = (self.deps.id, self.deps.cluster.leadership());
         if !leadership.is_leader() {
-            self.tenure = Tenure::default();
-            self.parts.metrics.observe(id, &Gateway::default(), &[]);
+            self.leader_state = LeaderState::default();
+            self.deps.metrics.observe(id, &Gateway::default(), &[]);
             return Vec::new();
         }
         if let Err(error) = self.lead(leadership.term).await {
             tracing::warn!(provider = provider_name(id), %error, "gateway step failed");
-            if let Interrupted::Provider(error) = error {
-                self.note_failure(error);
+            if let StepError::Provider(error) = error {
+                self.record_failure(error);
             }
         }
         // An unreadable ledger has its own alert.
         let snapshot = self.snapshot().unwrap_or_default();
-        self.parts.metrics.observe(id, &snapshot.gateway, &snapshot.open);
+        self.deps.metrics.observe(id, &snapshot.gateway, &snapshot.open);
         self.alarms(&snapshot)
     }
 
@@ -141,16 +141,16 @@ impl Driver {
         if !snapshot.is_needed() && latest.is_none_or(|latest| latest.payments == 0) {
             return Ok(());
         }
-        if self.tenure.term != Some(term) {
-            self.parts.cluster.linearize().await?;
-            self.tenure = Tenure { term: Some(term), ..Tenure::default() };
+        if self.leader_state.term != Some(term) {
+            self.deps.cluster.linearize().await?;
+            self.leader_state = LeaderState { term: Some(term), ..LeaderState::default() };
         }
         self.check().await;
         self.reconcile_if_due().await?;
         self.reserve().await?;
         let open = self.snapshot()?.open;
         let is_open = |id: &u64| open.iter().any(|sale| sale.id == *id);
-        self.tenure.next_call_ms.retain(|id, _| is_open(id));
+        self.leader_state.next_call_ms.retain(|id, _| is_open(id));
         for sale in &open {
             self.advance(sale).await?;
         }
@@ -158,46 +158,46 @@ impl Driver {
     }
 
     async fn check(&mut self) {
-        let Ok(provider) = self.parts.provider.clone() else {
+        let Ok(provider) = self.deps.provider.clone() else {
             return;
         };
-        if self.now_ms() < self.tenure.next_check_ms {
+        if self.now_ms() < self.leader_state.next_check_ms {
             return;
         }
         match provider.check().await {
             Ok(()) => {
-                self.tenure.failure = None;
-                self.tenure.next_check_ms = self.now_ms() + CHECK_INTERVAL_MS;
+                self.leader_state.failure = None;
+                self.leader_state.next_check_ms = self.now_ms() + CHECK_INTERVAL_MS;
             }
             Err(error) => {
-                let provider = provider_name(self.parts.id);
+                let provider = provider_name(self.deps.id);
                 tracing::warn!(provider, %error, "cannot use the payment provider");
-                self.note_failure(error);
+                self.record_failure(error);
             }
         }
     }
 
-    fn note_failure(&mut self, error: ProviderError) {
+    fn record_failure(&mut self, error: ProviderError) {
         let now_ms = self.now_ms();
-        let since_ms = self.tenure.failure.take().map_or(now_ms, |it| it.0);
-        self.tenure.failure = Some((since_ms, error));
-        self.tenure.next_check_ms = now_ms + RECHECK_MS;
+        let since_ms = self.leader_state.failure.take().map_or(now_ms, |it| it.0);
+        self.leader_state.failure = Some((since_ms, error));
+        self.leader_state.next_check_ms = now_ms + RECHECK_MS;
     }
 
     /// Returns the provider unless it is failing. An attempt that is bound to fail would only make
     /// a later rejection inconclusive.
     fn working_provider(&self) -> Option<Arc<dyn Provider>> {
-        let provider = self.parts.provider.clone().ok();
-        provider.filter(|_| self.tenure.failure.is_none())
+        let provider = self.deps.provider.clone().ok();
+        provider.filter(|_| self.leader_state.failure.is_none())
     }
 
     async fn reserve(&mut self) -> Step {
-        let (id, now_ms) = (self.parts.id, self.now_ms());
-        let can_pay = self.working_provider().is_some() && self.parts.keys.is_some();
-        if !can_pay || now_ms < self.tenure.next_reservation_ms {
+        let (id, now_ms) = (self.deps.id, self.now_ms());
+        let can_pay = self.working_provider().is_some() && self.deps.keys.is_some();
+        if !can_pay || now_ms < self.leader_state.next_reservation_ms {
             return Ok(());
         }
-        self.tenure.next_reservation_ms = now_ms + RESERVE_INTERVAL_MS;
+        self.leader_state.next_reservation_ms = now_ms + RESERVE_INTERVAL_MS;
         let due = self.view(|view| {
             let mut due = Vec::new();
             for miner in view.sales_due(now_ms, DUE_MAX)? {
@@ -223,9 +223,9 @@ impl Driver {
         if self.snapshot()?.gateway.is_paused {
             return Ok(());
         }
-        tracing::error!(provider = provider_name(self.parts.id), reason, "pausing the gateway");
+        tracing::error!(provider = provider_name(self.deps.id), reason, "pausing the gateway");
         let pause = PauseGateway {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             paused: true,
             until_reconciled: false,
             reason,
@@ -235,7 +235,7 @@ impl Driver {
 
     /// Proposes a command and returns whether the ledger accepted it.
     async fn propose(&self, body: Body) -> Step<bool> {
-        let (cluster, command) = (&self.parts.cluster, command_name(&body));
+        let (cluster, command) = (&self.deps.cluster, command_name(&body));
         let author = format!("node {}", cluster.leadership().node_id);
         let committed = cluster.propose(compose(author, self.now_ms(), body)).await?;
         if let Outcome::Rejected(rejection) = committed.outcome {
@@ -246,7 +246,7 @@ impl Driver {
     }
 
     fn snapshot(&self) -> Step<Snapshot> {
-        let id = self.parts.id;
+        let id = self.deps.id;
         self.view(|view| {
             let settings = view.gateway_settings()?;
             let is_offered = settings.providers().any(|offered| offered == id);
@@ -267,17 +267,17 @@ impl Driver {
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Step<T> {
-        Ok(read(&*self.parts.cluster, |state| query(&LedgerView::new(state)))?)
+        Ok(read(&*self.deps.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
     /// Returns the term in which this node caught up. The ledger rejects it once a later term has
     /// begun.
     fn term(&self) -> u64 {
-        self.tenure.term.unwrap_or_default()
+        self.leader_state.term.unwrap_or_default()
     }
 
     fn now_ms(&self) -> u64 {
-        self.parts.clock.now_ms()
+        self.deps.clock.now_ms()
     }
 }
 

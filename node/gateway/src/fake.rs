@@ -57,7 +57,7 @@ pub enum Fault {
     /// PayPal reports a used key without a link to the first batch.
     NoLink,
     /// PayPal responds with this HTTP status and error name, and pays nothing.
-    Named(u16, &'static str),
+    NamedError(u16, &'static str),
     /// PayPal rejects this field as invalid.
     InvalidField(&'static str),
 }

@@ -33,12 +33,12 @@ mod provider;
 mod stripe;
 mod transport;
 
-pub use driver::{Alarm, AlarmKind, Driver, DriverParts};
+pub use driver::{Alarm, AlarmKind, Driver, DriverDeps};
 pub use metrics::Metrics;
 pub use money::Money;
 pub use paypal::PayPal;
 pub use provider::{
-    Attribution, Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status,
+    Attribution, Call, ListedPayment, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 pub use stripe::Stripe;
 pub use transport::{REQUEST_TIMEOUT, Transport};

@@ -142,7 +142,7 @@ impl Provider for PayPal {
                 }],
             });
             let response = self.send(PAYOUTS, Some(request.to_string())).await?;
-            match duplicate(&response) {
+            match duplicate_key_detail(&response) {
                 Some(detail) => first_batch(detail).ok_or(ProviderError::KeyUsed),
                 None if response.is_success() => {
                     identifier(&response.body["batch_header"]["payout_batch_id"])
@@ -203,7 +203,7 @@ fn message(sender: &str) -> (String, String) {
 }
 
 /// Returns the error detail with which PayPal rejects a reused key.
-fn duplicate(response: &Response) -> Option<&Value> {
+fn duplicate_key_detail(response: &Response) -> Option<&Value> {
     let details = response.body["details"].as_array()?;
     let is_about_key = |detail: &&Value| {
         let field = detail["field"].as_str();

@@ -40,7 +40,7 @@ pub enum Attribution {
     /// The recipient's account.
     Destination,
     /// No party is identified, or this version does not recognize the error.
-    Nobody,
+    Unknown,
 }
 
 /// The provider's record of a payment.
@@ -63,7 +63,7 @@ pub struct Record {
 
 /// A payment in the provider's transaction history.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedPayment {
     /// The idempotency key. Empty in [`Listing::keyless`].
     pub key: String,
     /// The ID for [`Provider::look_up`].
@@ -83,9 +83,9 @@ pub struct Listed {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Listing {
     /// The payments whose key has the requested prefix.
-    pub payments: Vec<Listed>,
+    pub payments: Vec<ListedPayment>,
     /// Payments whose key the provider omitted. They may come from any user of the account.
-    pub keyless: Vec<Listed>,
+    pub keyless: Vec<ListedPayment>,
     /// Payments after this time may be missing.
     pub complete_until_ms: u64,
 }

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::Money;
 use crate::provider::{
-    Attribution, Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status,
+    Attribution, Call, ListedPayment, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 use crate::transport::{
     FORM, PAGES_MAX, Response, Transport, form, identifier, malformed, path_of, too_many_pages,
@@ -76,7 +76,7 @@ impl Stripe {
         if is_about_country && !country.is_empty() {
             return Ok(None);
         }
-        identifier(&explained(response)?["id"]).map(Some)
+        identifier(&success_with_message(response)?["id"]).map(Some)
     }
 
     /// Creates a single-use link to Stripe's onboarding form, which expires within minutes. Errors
@@ -92,7 +92,7 @@ impl Stripe {
             ("refresh_url", return_url),
             ("return_url", return_url),
         ];
-        let link = explained(self.post("/v1/account_links", &fields, None).await?)?;
+        let link = success_with_message(self.post("/v1/account_links", &fields, None).await?)?;
         let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
         let url = link["url"].as_str().filter(is_web);
         url.map(str::to_owned).ok_or_else(malformed)
@@ -212,7 +212,7 @@ impl Provider for Stripe {
     fn look_up<'a>(&'a self, reference: &'a str) -> Call<'a, Option<Record>> {
         Box::pin(async move {
             let transfer = self.get(&path_of(TRANSFERS, reference)?).await?;
-            let (payment, status) = read(&transfer).ok_or_else(malformed)?;
+            let (payment, status) = parse_transfer(&transfer).ok_or_else(malformed)?;
             Ok(Some(Record {
                 reference: reference.to_owned(),
                 transaction_id: None,
@@ -221,7 +221,7 @@ impl Provider for Stripe {
                 // Stripe bills Connect fees monthly, not with the transfer.
                 fee: None,
                 cause: String::new(),
-                attribution: Attribution::Nobody,
+                attribution: Attribution::Unknown,
             }))
         })
     }
@@ -243,7 +243,7 @@ impl Provider for Stripe {
                 for transfer in &transfers {
                     let key = transfer["transfer_group"].as_str().unwrap_or_default();
                     if key.starts_with(key_prefix) {
-                        payments.push(listed(transfer).ok_or_else(malformed)?);
+                        payments.push(parse_listed(transfer).ok_or_else(malformed)?);
                     }
                 }
                 if !has_more {
@@ -291,7 +291,7 @@ fn success(response: Response) -> Result<Value, ProviderError> {
 
 /// Like `success`, but adds Stripe's message to a rejection, because errors about the platform's
 /// setup have no code. Words that contain an API key or an account ID are removed.
-fn explained(response: Response) -> Result<Value, ProviderError> {
+fn success_with_message(response: Response) -> Result<Value, ProviderError> {
     let is_private = |word: &str| ["acct_", "sk_", "rk_"].iter().any(|it| word.contains(it));
     let message = response.body["error"]["message"].as_str();
     let words = message.unwrap_or_default().split_whitespace();
@@ -306,7 +306,7 @@ fn explained(response: Response) -> Result<Value, ProviderError> {
     })
 }
 
-fn read(transfer: &Value) -> Option<(Payment, Status)> {
+fn parse_transfer(transfer: &Value) -> Option<(Payment, Status)> {
     let currency = transfer["currency"].as_str()?;
     let payment = Payment {
         key: transfer["transfer_group"].as_str().unwrap_or_default().to_owned(),
@@ -321,14 +321,14 @@ fn read(transfer: &Value) -> Option<(Payment, Status)> {
     Some((payment, status))
 }
 
-fn listed(transfer: &Value) -> Option<Listed> {
-    let (Payment { amount, .. }, status) = read(transfer)?;
+fn parse_listed(transfer: &Value) -> Option<ListedPayment> {
+    let (Payment { amount, .. }, status) = parse_transfer(transfer)?;
     let (currency, reversed) = (&amount.currency, transfer["amount_reversed"].as_u64()?);
     let partial_reversal = match status == Status::Paid && reversed > 0 {
         true => Some(Money::from_minor(currency, reversed, decimals(currency))?),
         false => None,
     };
-    Some(Listed {
+    Some(ListedPayment {
         key: identifier(&transfer["transfer_group"]).ok()?,
         reference: identifier(&transfer["id"]).ok()?,
         created_ms: transfer["created"].as_u64()?.checked_mul(1_000)?,

@@ -7,19 +7,19 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::{Fact, Finding, NoticeKind};
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
 
-use crate::message::cut;
-use crate::{Obstacle, Service};
+use crate::message::truncate;
+use crate::{NotifyError, Service};
 
 /// Prefix of the report keys for alarms.
-const PREFIX: &str = "alarm ";
+const KEY_PREFIX: &str = "alarm ";
 const ALARMS_MAX: usize = 100;
 const KEY_BYTES_MAX: usize = 200;
 const TEXT_BYTES_MAX: usize = 500;
 /// Timeout for querying the host's alarms.
-const ASKING: Duration = Duration::from_secs(30);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A condition that needs an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub struct Alarm {
 
 /// Reports alarm changes. A change must be seen in two consecutive polls, so that a restart does
 /// not page anyone.
-pub struct AlarmWatch {
+pub struct AlarmWatcher {
     service: Arc<Service>,
     coins: BTreeMap<CoinId, CoinAlarms>,
 }
@@ -46,7 +46,7 @@ struct CoinAlarms {
     before: Option<BTreeMap<Vec<u8>, Fact>>,
 }
 
-impl AlarmWatch {
+impl AlarmWatcher {
     pub fn new(service: Arc<Service>) -> Self {
         Self { service, coins: BTreeMap::new() }
     }
@@ -57,7 +57,7 @@ impl AlarmWatch {
     /// # Errors
     ///
     /// Returns the first error; the other coins are still checked.
-    pub async fn look(&mut self) -> Result<(), Obstacle> {
+    pub async fn poll(&mut self) -> Result<(), NotifyError> {
         let coins = self.service.coins().await;
         for coin in coins.inspect_err(|_| self.coins.clear())? {
             let id = coin.params.id;
@@ -68,45 +68,45 @@ impl AlarmWatch {
             });
         }
         // Poll concurrently, so that a coin whose status is slow does not delay the others.
-        let mut looks = Vec::new();
+        let mut polls = Vec::new();
         for alarms in self.coins.values_mut() {
-            looks.push(alarms.look());
+            polls.push(alarms.poll());
         }
-        join_all(looks).await.into_iter().collect()
+        join_all(polls).await.into_iter().collect()
     }
 }
 
 impl CoinAlarms {
-    async fn look(&mut self) -> Result<(), Obstacle> {
+    async fn poll(&mut self) -> Result<(), NotifyError> {
         let before = self.before.take();
-        let operators = self.service.read(|view, _| told(view)).await?;
+        let operators = self.service.read(|view, _| operator_reports(view)).await?;
         let Some(term) = self.service.term().filter(|_| !operators.is_empty()) else {
             return Ok(());
         };
-        let asking = self.service.host.alarms(self.coin.clone());
-        let Ok(Some(alarms)) = tokio::time::timeout(ASKING, asking).await else {
+        let query = self.service.host.alarms(self.coin.clone());
+        let Ok(Some(alarms)) = tokio::time::timeout(QUERY_TIMEOUT, query).await else {
             return Ok(());
         };
         let now_ms = self.service.clock.now_ms();
-        let facts = alarms.iter().take(ALARMS_MAX).map(|alarm| keyed(alarm, now_ms));
-        let now = self.before.insert(facts.collect());
+        let entries = alarms.iter().take(ALARMS_MAX).map(|alarm| keyed_fact(alarm, now_ms));
+        let now = self.before.insert(entries.collect());
         let Some(before) = before else {
             return Ok(());
         };
         let mut findings = Vec::new();
         for (user_id, reports) in operators {
-            let mut find = |key, fact, is_end| {
+            let mut add_finding = |key, fact, is_end| {
                 findings.push(Finding { user_id, key, fact, keep_ms: 0, is_end })
             };
             for (key, fact) in &before {
                 if now.contains_key(key) && !reports.iter().any(|report| report.key == *key) {
-                    find(key.clone(), Some(fact.clone()), false);
+                    add_finding(key.clone(), Some(fact.clone()), false);
                 }
             }
             for Report { key, fact, .. } in reports {
                 if !now.contains_key(&key) && !before.contains_key(&key) {
-                    let over = |fact| Fact { is_resolved: true, time_ms: now_ms, ..fact };
-                    find(key, fact.map(over), true);
+                    let resolved = |fact| Fact { is_resolved: true, time_ms: now_ms, ..fact };
+                    add_finding(key, fact.map(resolved), true);
                 }
             }
         }
@@ -115,26 +115,26 @@ impl CoinAlarms {
 }
 
 /// Returns the operators with an enabled contact, and the alarms already reported to each.
-fn told(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
+fn operator_reports(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
     let mut operators = Vec::new();
     for user in view.operators()? {
-        let contacts = view.notice_settings(user.id)?.contacts;
+        let contacts = view.notification_settings(user.id)?.contacts;
         if contacts.iter().any(|contact| contact.state() == ContactState::On) {
             let mut reports = view.reports(user.id)?;
-            reports.retain(|report| report.key.starts_with(PREFIX.as_bytes()));
+            reports.retain(|report| report.key.starts_with(KEY_PREFIX.as_bytes()));
             operators.push((user.id, reports));
         }
     }
     Ok(operators)
 }
 
-fn keyed(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
+fn keyed_fact(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
     let fact = Fact {
         kind: NoticeKind::Alarm.into(),
         since_ms: now_ms,
-        name: cut(&shown(&alarm.key), KEY_BYTES_MAX),
-        text: cut(&shown(&alarm.text), TEXT_BYTES_MAX),
+        name: truncate(&sanitize(&alarm.key), KEY_BYTES_MAX),
+        text: truncate(&sanitize(&alarm.text), TEXT_BYTES_MAX),
         ..Fact::default()
     };
-    (format!("{PREFIX}{}", fact.name).into_bytes(), fact)
+    (format!("{KEY_PREFIX}{}", fact.name).into_bytes(), fact)
 }

@@ -6,7 +6,7 @@ use raftpool_ledger::command::{Channel, ConfirmContact};
 use raftpool_ledger::view::{Contact, ContactState};
 use raftpool_secrets::{Purpose, StartToken};
 
-use crate::{Obstacle, Service};
+use crate::{NotifyError, Service};
 
 const CONNECTED: &str =
     "Alerts are on for this chat. If you did not request them, block this bot to stop them.";
@@ -24,9 +24,9 @@ pub(crate) async fn respond(service: &Service, chat: &str, argument: Option<&str
     };
     let reply = match connect(service, chat, &token).await {
         Ok(reply) => reply,
-        Err(Obstacle::Rejected(_)) => EXPIRED,
-        Err(obstacle) => {
-            tracing::warn!(%obstacle, "cannot verify a Telegram chat");
+        Err(NotifyError::Rejected(_)) => EXPIRED,
+        Err(error) => {
+            tracing::warn!(obstacle = %error, "cannot verify a Telegram chat");
             UNAVAILABLE
         }
     };
@@ -39,14 +39,14 @@ async fn connect(
     service: &Service,
     chat: &str,
     token: &StartToken,
-) -> Result<&'static str, Obstacle> {
+) -> Result<&'static str, NotifyError> {
     let (user_id, keys) = (token.user_id, &*service.keys);
     service.cluster.linearize().await?;
-    let reading = service.read(move |view, _| view.notice_settings(user_id));
+    let reading = service.read(move |view, _| view.notification_settings(user_id));
     let mut contacts = reading.await?.contacts;
     contacts.retain(|contact| contact.channel() == Channel::Telegram);
-    let is_named = |it: &&Contact| it.id == token.contact_id && token.matches(keys, &it.code_hash);
-    let Some(named) = contacts.iter().find(is_named) else {
+    let is_linked = |it: &&Contact| it.id == token.contact_id && token.matches(keys, &it.code_hash);
+    let Some(linked) = contacts.iter().find(is_linked) else {
         return Ok(EXPIRED);
     };
     let is_verified = |contact: &Contact| contact.state() != ContactState::Unconfirmed;
@@ -57,13 +57,13 @@ async fn connect(
     if contacts.iter().any(is_this_chat) {
         return Ok(ALREADY_CONNECTED);
     }
-    if is_verified(named) {
+    if is_verified(linked) {
         return Ok(EXPIRED);
     }
     let confirm = ConfirmContact {
         user_id,
-        contact_id: named.id,
-        code_hash: named.code_hash.clone(),
+        contact_id: linked.id,
+        code_hash: linked.code_hash.clone(),
         sealed: token.seal_chat(keys, chat),
     };
     service.propose(Body::ConfirmContact(confirm)).await?;

@@ -22,9 +22,9 @@ pub struct Config {
     /// Networks that such URLs may target on any port, even if they are not public.
     pub allowed_networks: Vec<IpNet>,
     /// Networks that such URLs may never target, such as the operator's public addresses.
-    pub refused_networks: Vec<IpNet>,
+    pub denied_networks: Vec<IpNet>,
     /// CA certificates that are trusted in addition to the system's.
-    pub authorities_pem: Option<Vec<u8>>,
+    pub ca_certs_pem: Option<Vec<u8>>,
 }
 
 /// An SMTP relay.
@@ -117,7 +117,7 @@ pub struct TelegramConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     #[error("no trusted CA certificates found")]
-    NoAuthority,
+    NoCaCertificates,
     #[error("cannot set up TLS")]
     Tls(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// An invalid setting: its name and the expected form.
@@ -127,11 +127,11 @@ pub enum ConfigError {
 
 /// Returns [`ConfigError::Setting`] unless `is_valid`.
 pub(crate) fn require(
-    is_right: bool,
+    is_valid: bool,
     setting: &'static str,
-    wanted: &'static str,
+    expected: &'static str,
 ) -> Result<(), ConfigError> {
-    is_right.then_some(()).ok_or(ConfigError::Setting(setting, wanted))
+    is_valid.then_some(()).ok_or(ConfigError::Setting(setting, expected))
 }
 
 /// Requires an HTTP or HTTPS URL without credentials. Plain HTTP is allowed, for example for a

@@ -13,7 +13,7 @@ const MAILBOX_BYTES_MAX: usize = 254;
 
 /// The medium over which a message is delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Way {
+pub enum Transport {
     Mail,
     Sms,
     /// Signed JSON to any URL.
@@ -26,7 +26,7 @@ pub enum Way {
     Ntfy,
 }
 
-impl Way {
+impl Transport {
     pub const ALL: [Self; 6] =
         [Self::Mail, Self::Sms, Self::Webhook, Self::Telegram, Self::Discord, Self::Ntfy];
 
@@ -57,7 +57,7 @@ impl Way {
 /// A recipient. Does not implement `Debug`, which keeps it out of logs.
 #[derive(Clone)]
 pub struct Contact {
-    pub way: Way,
+    pub transport: Transport,
     /// An email address, phone number, URL or chat ID.
     pub to: String,
     /// A webhook's signing secret (`whsec_…`) or an ntfy topic's token.
@@ -66,10 +66,10 @@ pub struct Contact {
 
 impl Contact {
     /// Parses the decrypted form of a contact stored in the ledger.
-    pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
+    pub(crate) fn from_plaintext(transport: Transport, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);
-        Self { way, to: lines.next().unwrap_or_default(), secret: lines.next() }
+        Self { transport, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
 
     /// Returns a masked form that is recognizable but too short to carry an attacker-chosen
@@ -79,9 +79,9 @@ impl Contact {
             let start = text.floor_char_boundary(text.len().saturating_sub(3));
             text[start..].to_owned()
         };
-        match (self.way, self.to.split_once('@')) {
-            (Way::Mail, Some((name, domain))) => format!("{name:.2}***@{domain:.30}"),
-            (Way::Webhook | Way::Discord | Way::Ntfy, _) => {
+        match (self.transport, self.to.split_once('@')) {
+            (Transport::Mail, Some((name, domain))) => format!("{name:.2}***@{domain:.30}"),
+            (Transport::Webhook | Transport::Discord | Transport::Ntfy, _) => {
                 format!("at {:.30}", self.host().unwrap_or_default())
             }
             _ => format!("***{}", ending(&self.to)),
@@ -95,8 +95,8 @@ impl Contact {
     /// Returns the strings to redact from server responses: the address, its components and the
     /// secret.
     pub(crate) fn secrets(&self) -> Vec<String> {
-        let place = self.to.trim_start_matches("https://");
-        let parts = place.split(['@', '+', '/', '?', '&', '=', ':']);
+        let location = self.to.trim_start_matches("https://");
+        let parts = location.split(['@', '+', '/', '?', '&', '=', ':']);
         let all = parts.chain([self.to.as_str()]).chain(self.secret.as_deref());
         all.map(str::to_owned).collect()
     }
@@ -107,13 +107,13 @@ impl Contact {
 pub enum ContactError {
     /// The operator has not configured this transport.
     #[error("this pool does not offer {} notifications", .0.label())]
-    NotOffered(Way),
+    NotOffered(Transport),
     /// The input is malformed. Contains the expected format.
     #[error("expected {0}")]
-    Form(&'static str),
+    InvalidFormat(&'static str),
     /// The number is outside the supported countries. Contains the allowed prefixes.
     #[error("this pool sends SMS only to numbers that begin with {0}")]
-    Country(String),
+    UnsupportedCountry(String),
     /// The URL targets a private network or a port other than 443.
     #[error("the URL must point to port 443 of a public address")]
     NotPublic,
@@ -121,41 +121,42 @@ pub enum ContactError {
 
 /// Normalizes an email address to lower case. Rejects syntax that relays treat as routing (`%`,
 /// `!`, quotes, address literals).
-pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
-    let wrong = || ContactError::Form("an email address such as name@example.org");
-    let lower = typed.to_lowercase();
+pub(crate) fn normalize_email(input: &str) -> Result<String, ContactError> {
+    let invalid = || ContactError::InvalidFormat("an email address such as name@example.org");
+    let lower = input.to_lowercase();
     let bracketed = lower.strip_suffix('>').and_then(|rest| rest.split_once('<'));
     let bare = bracketed.map_or(lower.trim_start_matches("mailto:"), |(_, bare)| bare);
-    let (name, domain) = bare.split_once('@').ok_or_else(wrong)?;
+    let (name, domain) = bare.split_once('@').ok_or_else(invalid)?;
     let Ok(Host::Domain(domain)) = Host::parse(domain) else {
-        return Err(wrong());
+        return Err(invalid());
     };
     let address = format!("{name}@{domain}");
-    let is_right = is_made_of(name, ".+-_='&#")
-        && is_made_of(&domain, ".-")
+    let is_valid = is_alphanumeric_or(name, ".+-_='&#")
+        && is_alphanumeric_or(&domain, ".-")
         && domain.contains('.')
         && address.len() <= MAILBOX_BYTES_MAX
         && address.parse::<lettre::Address>().is_ok();
-    is_right.then_some(address).ok_or_else(wrong)
+    is_valid.then_some(address).ok_or_else(invalid)
 }
 
 /// Normalizes a phone number to E.164.
-pub(crate) fn phone(typed: &str, countries: &[String]) -> Result<String, ContactError> {
-    let typed = typed.replace("(0)", "");
-    let international = match typed.strip_prefix("00") {
+pub(crate) fn normalize_phone(input: &str, countries: &[String]) -> Result<String, ContactError> {
+    let input = input.replace("(0)", "");
+    let international = match input.strip_prefix("00") {
         Some(rest) => format!("+{rest}"),
-        None => typed,
+        None => input,
     };
     // The library would convert letters to their keypad digits.
     let parsed = parse_phone(&international);
     let parsed = parsed.filter(|_| !international.contains(char::is_alphabetic));
     let number = parsed.map(|number| number.format().mode(Mode::E164).to_string());
     let number = number.filter(|number| (8..=16).contains(&number.len()));
-    let wrong = ContactError::Form("a phone number with a country code, such as +44 7700 900123");
-    let number = number.ok_or(wrong)?;
+    let invalid =
+        ContactError::InvalidFormat("a phone number with a country code, such as +44 7700 900123");
+    let number = number.ok_or(invalid)?;
     match countries.iter().any(|country| number.starts_with(country)) {
         true => Ok(number),
-        false => Err(ContactError::Country(countries.join(", "))),
+        false => Err(ContactError::UnsupportedCountry(countries.join(", "))),
     }
 }
 
@@ -171,46 +172,51 @@ fn parse_phone(international: &str) -> Option<PhoneNumber> {
     phonenumber::parse(main, international).ok()
 }
 
-pub(crate) fn chat(typed: &str) -> Result<String, ContactError> {
-    let wrong = ContactError::Form("a chat ID, which the pool's bot sends in reply to /start");
-    typed.parse().map(|id: i64| id.to_string()).map_err(|_| wrong)
+pub(crate) fn normalize_chat_id(input: &str) -> Result<String, ContactError> {
+    let invalid =
+        ContactError::InvalidFormat("a chat ID, which the pool's bot sends in reply to /start");
+    input.parse().map(|id: i64| id.to_string()).map_err(|_| invalid)
 }
 
 /// Normalizes a URL and applies the checks that need no DNS lookup. The addresses of a host name
 /// are checked on each use.
-pub(crate) fn url(way: Way, typed: &str, guard: &Guard) -> Result<String, ContactError> {
-    let wrong = || {
-        ContactError::Form(match way {
-            Way::Discord => "a webhook URL such as https://discord.com/api/webhooks/123/abc",
-            Way::Ntfy => "a topic URL such as https://ntfy.sh/my-topic",
+pub(crate) fn url(
+    transport: Transport,
+    input: &str,
+    guard: &Guard,
+) -> Result<String, ContactError> {
+    let invalid = || {
+        ContactError::InvalidFormat(match transport {
+            Transport::Discord => "a webhook URL such as https://discord.com/api/webhooks/123/abc",
+            Transport::Ntfy => "a topic URL such as https://ntfy.sh/my-topic",
             _ => "an https:// URL without a username or password",
         })
     };
-    let scheme = if typed.contains("://") { "" } else { "https://" };
-    let mut url = Url::parse(&format!("{scheme}{typed}")).map_err(|_| wrong())?;
+    let scheme = if input.contains("://") { "" } else { "https://" };
+    let mut url = Url::parse(&format!("{scheme}{input}")).map_err(|_| invalid())?;
     url.set_fragment(None);
     let path = url.path().trim_end_matches('/').to_owned();
-    let has_its_form = match (way, path.split('/').collect::<Vec<_>>().as_slice()) {
-        (Way::Webhook, _) => true,
-        (Way::Discord, ["", "api", .., "webhooks", id, _]) => is_number(id),
-        (Way::Ntfy, ["", topic]) => topic.len() <= 64 && is_made_of(topic, "-_"),
+    let is_well_formed = match (transport, path.split('/').collect::<Vec<_>>().as_slice()) {
+        (Transport::Webhook, _) => true,
+        (Transport::Discord, ["", "api", .., "webhooks", id, _]) => is_number(id),
+        (Transport::Ntfy, ["", topic]) => topic.len() <= 64 && is_alphanumeric_or(topic, "-_"),
         _ => false,
     };
-    if !has_its_form || url.scheme() != "https" || url.authority().contains('@') {
-        return Err(wrong());
+    if !is_well_formed || url.scheme() != "https" || url.authority().contains('@') {
+        return Err(invalid());
     }
-    if way != Way::Webhook {
+    if transport != Transport::Webhook {
         url.set_path(&path);
     }
     let port = url.port().unwrap_or(HTTPS_PORT);
-    let may_pass = match url.host().ok_or_else(wrong)? {
-        Host::Ipv4(address) => guard.lets_through(SocketAddr::from((address, port))),
-        Host::Ipv6(address) => guard.lets_through(SocketAddr::from((address, port))),
+    let is_allowed = match url.host().ok_or_else(invalid)? {
+        Host::Ipv4(address) => guard.allows(SocketAddr::from((address, port))),
+        Host::Ipv6(address) => guard.allows(SocketAddr::from((address, port))),
         Host::Domain(name) => {
             !guard.allowed.is_empty() || (port == HTTPS_PORT && name.contains('.'))
         }
     };
-    may_pass.then(|| url.into()).ok_or(ContactError::NotPublic)
+    is_allowed.then(|| url.into()).ok_or(ContactError::NotPublic)
 }
 
 pub(crate) fn is_number(text: &str) -> bool {
@@ -218,6 +224,7 @@ pub(crate) fn is_number(text: &str) -> bool {
 }
 
 /// Returns whether `text` is non-empty and contains only ASCII letters, digits and `extra_chars`.
-pub(crate) fn is_made_of(text: &str, signs: &str) -> bool {
-    !text.is_empty() && text.chars().all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
+pub(crate) fn is_alphanumeric_or(text: &str, extra_chars: &str) -> bool {
+    !text.is_empty()
+        && text.chars().all(|one| one.is_ascii_alphanumeric() || extra_chars.contains(one))
 }

@@ -6,150 +6,169 @@ use std::time::Duration;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, Delivery, NoteNotices, NoticeKind, NoticeResult};
-use raftpool_ledger::notices::all_contacts;
+use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::view::{self, LedgerView, Notice, NoticeSettings, User};
 use raftpool_secrets::Purpose;
 
 use crate::local_time::Zone;
-use crate::service::log;
-use crate::{Contact, Failure, FailureKind, Service, Way, texts};
+use crate::service::log_failure;
+use crate::{Contact, Failure, FailureKind, Service, Transport, texts};
 
 /// Timeout for one attempt. A relay may scan an email before it responds.
-const TRY: Duration = Duration::from_secs(120);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(120);
 /// Duration of a claim. Covers one attempt and the recording of its result.
 pub(crate) const LEASE_MS: u64 = 180_000;
 /// The backoff doubles with each attempt.
-const PAUSE_FIRST_MS: u64 = 60_000;
-const PAUSE_MAX_MS: u64 = 4 * 3_600_000;
+const BACKOFF_FIRST_MS: u64 = 60_000;
+const BACKOFF_MAX_MS: u64 = 4 * 3_600_000;
 /// Retry delay for a notification whose contact could not be decrypted.
-const NO_KEY_PAUSE_MS: u64 = 600_000;
+const NO_KEY_RETRY_MS: u64 = 600_000;
 
 /// When to send a due notification.
-pub(crate) enum Turn {
-    Now(Addressee),
+pub(crate) enum Schedule {
+    Now(Recipient),
     Later(NoticeResult),
     /// The contact no longer exists, so claiming the notification drops it.
     Never,
 }
 
-pub(crate) struct Addressee {
+pub(crate) struct Recipient {
     /// The user, their settings and the coin that the notification concerns.
     context: Box<(User, NoticeSettings, Coin)>,
     contact: Contact,
     pool_name: Option<String>,
 }
 
-pub(crate) fn turn(
+pub(crate) fn schedule(
     view: &LedgerView<'_>,
     service: &Service,
-    notice: &Notice,
+    notification: &Notice,
     now_ms: u64,
-) -> view::Result<Turn> {
-    let settings = view.notice_settings(notice.user_id)?;
-    let (user, sealed) = if notice.sealed_contact.is_empty() {
-        let kept = all_contacts(&settings).find(|contact| contact.id == notice.contact_id);
-        (view.user(notice.user_id)?, kept.map(|kept| &kept.sealed))
+) -> view::Result<Schedule> {
+    let settings = view.notification_settings(notification.user_id)?;
+    let (user, sealed) = if notification.sealed_contact.is_empty() {
+        let stored = all_contacts(&settings).find(|contact| contact.id == notification.contact_id);
+        (view.user(notification.user_id)?, stored.map(|stored| &stored.sealed))
     } else {
-        let deleted =
-            User { id: notice.user_id, name: notice.deleted_name.clone(), ..User::default() };
-        (Some(deleted), Some(&notice.sealed_contact))
+        let deleted = User {
+            id: notification.user_id,
+            name: notification.deleted_name.clone(),
+            ..User::default()
+        };
+        (Some(deleted), Some(&notification.sealed_contact))
     };
-    let (Some(user), Some(sealed), Some(way)) = (user, sealed, way_of(notice.channel())) else {
-        return Ok(Turn::Never);
+    let (Some(user), Some(sealed), Some(transport)) =
+        (user, sealed, transport_for(notification.channel()))
+    else {
+        return Ok(Schedule::Never);
     };
-    let Some(coin) = view.in_coin(CoinId::new(notice.coin), |view| view.coin())? else {
-        return Ok(Turn::Never);
+    let Some(coin) = view.in_coin(CoinId::new(notification.coin), |view| view.coin())? else {
+        return Ok(Schedule::Never);
     };
-    let is_urgent =
-        matches!(notice.kind(), NoticeKind::NewLogIn | NoticeKind::Security | NoticeKind::Alarm);
+    let is_urgent = matches!(
+        notification.kind(),
+        NoticeKind::NewLogIn | NoticeKind::Security | NoticeKind::Alarm
+    );
     if let Some(hours) = settings.quiet_hours.filter(|_| !is_urgent)
-        && let Some(end_ms) = Zone::named(&user.time_zone).quiet_until_ms(hours, now_ms)
+        && let Some(end_ms) = Zone::from_name(&user.time_zone).quiet_until_ms(hours, now_ms)
     {
-        return Ok(Turn::Later(postponed(notice, end_ms, "quiet hours")));
+        return Ok(Schedule::Later(postponed(notification, end_ms, "quiet hours")));
     }
     let Ok(plain) = service.keys.open(Purpose::CONTACT, &user.id.to_be_bytes(), sealed) else {
-        let why = "the leader does not have the key to decrypt this contact";
-        return Ok(Turn::Later(postponed(notice, now_ms + NO_KEY_PAUSE_MS, why)));
+        let reason = "the leader does not have the key to decrypt this contact";
+        return Ok(Schedule::Later(postponed(notification, now_ms + NO_KEY_RETRY_MS, reason)));
     };
-    let contact = Contact::of_plain(way, &plain);
-    if let Err(until_ms) = service.ways.throttle.admit(&contact, now_ms) {
-        let why = "provider rate limit";
-        return Ok(Turn::Later(postponed(notice, until_ms, why)));
+    let contact = Contact::from_plaintext(transport, &plain);
+    if let Err(until_ms) = service.transports.throttle.admit(&contact, now_ms) {
+        let reason = "provider rate limit";
+        return Ok(Schedule::Later(postponed(notification, until_ms, reason)));
     }
-    Ok(Turn::Now(Addressee {
+    Ok(Schedule::Now(Recipient {
         context: Box::new((user, settings, coin)),
         contact,
         pool_name: view.branding_name()?,
     }))
 }
 
-pub(crate) fn postponed(notice: &Notice, until_ms: u64, why: &str) -> NoticeResult {
-    result(notice, Delivery::Postponed, until_ms, why)
+pub(crate) fn postponed(notification: &Notice, until_ms: u64, reason: &str) -> NoticeResult {
+    result(notification, Delivery::Postponed, until_ms, reason)
 }
 
 /// Sends a claimed notification and records the result.
-pub(crate) async fn deliver(service: Arc<Service>, notice: Notice, to: Addressee) {
-    let way = to.contact.way;
+pub(crate) async fn deliver(service: Arc<Service>, notification: Notice, to: Recipient) {
+    let transport = to.contact.transport;
     let (user, settings, coin) = &*to.context;
-    let message = texts::message(&service, user, settings, coin, &notice);
+    let message = texts::message(&service, user, settings, coin, &notification);
     let message = message.with_pool_name(to.pool_name);
-    let sent = service.ways.send_within(TRY, &to.contact, &message).await;
+    let sent = service.transports.send_within(ATTEMPT_TIMEOUT, &to.contact, &message).await;
     let outages = &service.metrics.outages;
-    outages.note(way, notice.user_id, &sent, service.clock.now_ms());
+    outages.record(transport, notification.user_id, &sent, service.clock.now_ms());
     let result = match sent {
-        Ok(()) => result(&notice, Delivery::Sent, 0, ""),
+        Ok(()) => result(&notification, Delivery::Sent, 0, ""),
         Err(failure) => {
-            tracing::info!(notice = notice.id, way = way.name(), %failure, "notification delivery \
+            tracing::info!(notice = notification.id, way = transport.name(), %failure, "notification delivery \
                 failed");
-            let now_ms = service.clock.now_ms().max(notice.changed_at_ms);
-            service.ways.throttle.pause(&to.contact, now_ms, failure.pause_s);
-            after(&failure, way, &notice, now_ms)
+            let now_ms = service.clock.now_ms().max(notification.changed_at_ms);
+            service.transports.throttle.pause(&to.contact, now_ms, failure.retry_after_s);
+            failure_result(&failure, transport, &notification, now_ms)
         }
     };
-    service.metrics.tries(way, result.delivery()).inc();
+    service.metrics.attempts(transport, result.delivery()).inc();
     let results = vec![result];
-    log("noting", service.propose(Body::NoteNotices(NoteNotices { results })).await);
+    log_failure("noting", service.propose(Body::NoteNotices(NoteNotices { results })).await);
 }
 
-fn after(failure: &Failure, way: Way, notice: &Notice, now_ms: u64) -> NoticeResult {
+fn failure_result(
+    failure: &Failure,
+    transport: Transport,
+    notification: &Notice,
+    now_ms: u64,
+) -> NoticeResult {
     // The retries span about three days for email, 15 minutes for SMS and one day otherwise.
-    let tries_max = match way {
-        Way::Mail => 26,
-        Way::Sms => 5,
+    let attempts_max = match transport {
+        Transport::Mail => 26,
+        Transport::Sms => 5,
         _ => 14,
     };
     let delivery = match failure.kind {
-        FailureKind::Unknown if way == Way::Sms => Delivery::Unknown,
-        FailureKind::Later | FailureKind::Unknown if notice.tries < tries_max => Delivery::Retry,
+        FailureKind::Unknown if transport == Transport::Sms => Delivery::Unknown,
+        FailureKind::Transient | FailureKind::Unknown if notification.tries < attempts_max => {
+            Delivery::Retry
+        }
         FailureKind::Unknown => Delivery::Unknown,
-        FailureKind::Later | FailureKind::Failed => Delivery::Failed,
-        FailureKind::Refused => Delivery::Refused,
+        FailureKind::Transient | FailureKind::Failed => Delivery::Failed,
+        FailureKind::Rejected => Delivery::Refused,
         FailureKind::Gone => Delivery::Gone,
     };
     let doubled_ms =
-        PAUSE_FIRST_MS.saturating_mul(2u64.saturating_pow(notice.tries.saturating_sub(1)));
-    let pause_ms = doubled_ms.max(failure.pause_s.saturating_mul(1_000));
-    result(notice, delivery, now_ms + pause_ms.min(PAUSE_MAX_MS), &failure.words)
+        BACKOFF_FIRST_MS.saturating_mul(2u64.saturating_pow(notification.tries.saturating_sub(1)));
+    let pause_ms = doubled_ms.max(failure.retry_after_s.saturating_mul(1_000));
+    result(notification, delivery, now_ms + pause_ms.min(BACKOFF_MAX_MS), &failure.detail)
 }
 
-fn result(notice: &Notice, delivery: Delivery, retry_at_ms: u64, detail: &str) -> NoticeResult {
+fn result(
+    notification: &Notice,
+    delivery: Delivery,
+    retry_at_ms: u64,
+    detail: &str,
+) -> NoticeResult {
     NoticeResult {
-        notice_id: notice.id,
-        claim_id: notice.claim_id,
+        notice_id: notification.id,
+        claim_id: notification.claim_id,
         delivery: delivery.into(),
         retry_at_ms,
         detail: detail.to_owned(),
     }
 }
 
-pub(crate) fn way_of(channel: Channel) -> Option<Way> {
+pub(crate) fn transport_for(channel: Channel) -> Option<Transport> {
     match channel {
-        Channel::Email => Some(Way::Mail),
-        Channel::Sms => Some(Way::Sms),
-        Channel::Webhook => Some(Way::Webhook),
-        Channel::Telegram => Some(Way::Telegram),
-        Channel::Discord => Some(Way::Discord),
-        Channel::Ntfy => Some(Way::Ntfy),
+        Channel::Email => Some(Transport::Mail),
+        Channel::Sms => Some(Transport::Sms),
+        Channel::Webhook => Some(Transport::Webhook),
+        Channel::Telegram => Some(Transport::Telegram),
+        Channel::Discord => Some(Transport::Discord),
+        Channel::Ntfy => Some(Transport::Ntfy),
         Channel::Unspecified => None,
     }
 }

@@ -33,20 +33,20 @@ const NAT64: Ipv6Net = v6(0x64, 0xff9b, 96);
 /// The address policy, including the operator's exceptions.
 pub(crate) struct Guard {
     pub(crate) allowed: Vec<IpNet>,
-    pub(crate) refused: Vec<IpNet>,
+    pub(crate) denied: Vec<IpNet>,
 }
 
 impl Guard {
-    pub(crate) fn lets_through(&self, target: SocketAddr) -> bool {
-        let address = unwrapped(target.ip());
+    pub(crate) fn allows(&self, target: SocketAddr) -> bool {
+        let address = canonical_ip(target.ip());
         let is_in = |networks: &[IpNet]| networks.iter().any(|net| net.contains(&address));
-        !is_in(&self.refused)
+        !is_in(&self.denied)
             && (is_in(&self.allowed) || (target.port() == HTTPS_PORT && is_public(address)))
     }
 }
 
 /// Converts a NAT64 or IPv4-mapped address to the embedded IPv4 address.
-fn unwrapped(address: IpAddr) -> IpAddr {
+fn canonical_ip(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V6(v6) if NAT64.contains(&v6) => Ipv4Addr::from(v6.to_bits() as u32).into(),
         other => other.to_canonical(),

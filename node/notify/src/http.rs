@@ -29,24 +29,24 @@ use tokio_util::either::Either;
 use crate::ConfigError;
 use crate::guard::{Guard, HTTPS_PORT};
 
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of addresses tried per host name.
 const ADDRESSES_MAX: u32 = 8;
 /// Delay before the next address is tried in parallel, as in RFC 8305.
-const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 type Stream = Either<TlsStream<TcpStream>, TcpStream>;
 
 /// The CA certificates to trust.
 #[derive(Debug, Clone, Copy)]
-pub enum Authorities<'a> {
+pub enum TrustRoots<'a> {
     /// The system's certificates.
     System,
     /// Only the certificates in this PEM data.
     Only(&'a [u8]),
     /// The system's certificates and those in this PEM data.
-    Also(&'a [u8]),
+    SystemAnd(&'a [u8]),
 }
 
 /// The client's network operations. Tests provide their own implementation.
@@ -89,17 +89,17 @@ pub struct Client {
 impl Client {
     /// Creates a client on the system's network. Blocks while loading certificates, and fails if
     /// there are none.
-    pub fn new(authorities: Authorities<'_>) -> Result<Self, ConfigError> {
-        let roots = roots(authorities)?;
+    pub fn new(trust_roots: TrustRoots<'_>) -> Result<Self, ConfigError> {
+        let roots = roots(trust_roots)?;
         if roots.is_empty() {
-            return Err(ConfigError::NoAuthority);
+            return Err(ConfigError::NoCaCertificates);
         }
-        Self::on(Arc::new(SystemNetwork), roots)
+        Self::with_network(Arc::new(SystemNetwork), roots)
     }
 
     /// Creates a client for plain HTTP, which works on a system without CA certificates.
-    pub fn without_authorities() -> Result<Self, ConfigError> {
-        Self::on(Arc::new(SystemNetwork), RootCertStore::empty())
+    pub fn without_ca_certs() -> Result<Self, ConfigError> {
+        Self::with_network(Arc::new(SystemNetwork), RootCertStore::empty())
     }
 
     /// Sends a request to an absolute URI, without the address guard, and reads at most 1 MiB of
@@ -114,7 +114,10 @@ impl Client {
         Ok(Response::from_parts(parts, read(body).await?))
     }
 
-    pub(crate) fn on(network: Arc<dyn Network>, roots: RootCertStore) -> Result<Self, ConfigError> {
+    pub(crate) fn with_network(
+        network: Arc<dyn Network>,
+        roots: RootCertStore,
+    ) -> Result<Self, ConfigError> {
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let config =
             ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
@@ -141,7 +144,7 @@ impl Client {
             Err(_) => self.network.resolve(host).await.map_err(HttpError::Resolve)?,
         };
         let targets: Vec<_> = addresses.into_iter().map(|ip| SocketAddr::new(ip, port)).collect();
-        if guard.is_some_and(|guard| !targets.iter().all(|target| guard.lets_through(*target))) {
+        if guard.is_some_and(|guard| !targets.iter().all(|target| guard.allows(*target))) {
             return Err(HttpError::NotPublic);
         }
         let stream = self.connect(targets).await.map_err(HttpError::Connect)?;
@@ -154,21 +157,21 @@ impl Client {
     }
 
     async fn connect(&self, targets: Vec<SocketAddr>) -> io::Result<TcpStream> {
-        let mut tries = FuturesUnordered::new();
-        for (place, target) in (0..ADDRESSES_MAX).zip(targets) {
-            tries.push(async move {
-                tokio::time::sleep(NEXT_ADDRESS * place).await;
+        let mut attempts = FuturesUnordered::new();
+        for (index, target) in (0..ADDRESSES_MAX).zip(targets) {
+            attempts.push(async move {
+                tokio::time::sleep(CONNECTION_ATTEMPT_DELAY * index).await;
                 self.network.connect(target).await
             });
         }
-        let mut last = io::ErrorKind::AddrNotAvailable.into();
-        while let Some(tried) = tries.next().await {
-            match tried {
+        let mut last_error = io::ErrorKind::AddrNotAvailable.into();
+        while let Some(attempt) = attempts.next().await {
+            match attempt {
                 Ok(stream) => return stream.set_nodelay(true).map(|()| stream),
-                Err(error) => last = error,
+                Err(error) => last_error = error,
             }
         }
-        Err(last)
+        Err(last_error)
     }
 }
 
@@ -189,15 +192,15 @@ impl Network for SystemNetwork {
 
 /// Loads the root certificates. The system store may be empty, but supplied PEM data must contain a
 /// certificate.
-pub(crate) fn roots(authorities: Authorities<'_>) -> Result<RootCertStore, ConfigError> {
+pub(crate) fn roots(trust_roots: TrustRoots<'_>) -> Result<RootCertStore, ConfigError> {
     let mut roots = RootCertStore::empty();
-    if let Authorities::Only(pem) | Authorities::Also(pem) = authorities {
+    if let TrustRoots::Only(pem) | TrustRoots::SystemAnd(pem) = trust_roots {
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem).filter_map(Result::ok));
         if roots.is_empty() {
-            return Err(ConfigError::NoAuthority);
+            return Err(ConfigError::NoCaCertificates);
         }
     }
-    if !matches!(authorities, Authorities::Only(_)) {
+    if !matches!(trust_roots, TrustRoots::Only(_)) {
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     }
     Ok(roots)
@@ -226,6 +229,6 @@ where
 }
 
 pub(crate) async fn read(body: Incoming) -> Result<Bytes, HttpError> {
-    let whole = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
-    Ok(whole.map_err(HttpError::Exchange)?.to_bytes())
+    let collected = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
+    Ok(collected.map_err(HttpError::Exchange)?.to_bytes())
 }

@@ -25,13 +25,13 @@ mod contact;
 mod guard;
 pub mod http;
 mod message;
-mod ways;
+mod transports;
 
 // The leader's loops.
 mod alarms;
 mod chats;
 mod delivery;
-pub mod judge;
+pub mod detector;
 mod links;
 mod local_time;
 mod metrics;
@@ -42,15 +42,15 @@ mod texts;
 mod throttle;
 mod watcher;
 
-pub use alarms::{Alarm, AlarmWatch};
+pub use alarms::{Alarm, AlarmWatcher};
 pub use config::{
     Config, ConfigError, MailConfig, MailTls, SmsConfig, SmsProvider, TELEGRAM_URL, TWILIO_URL,
     TelegramConfig, VONAGE_URL,
 };
-pub use contact::{Contact, ContactError, Way};
+pub use contact::{Contact, ContactError, Transport};
 pub use message::{Failure, FailureKind, Message};
 pub use metrics::Metrics;
 pub use sender::Sender;
-pub use service::{Host, Obstacle, Service};
+pub use service::{Host, NotifyError, Service};
+pub use transports::{Transports, webhook_signature};
 pub use watcher::Watcher;
-pub use ways::{Ways, webhook_signature};

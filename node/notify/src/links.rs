@@ -7,13 +7,13 @@ use raftpool_ledger::view::Notice;
 const GROUPS: &str = "/account/groups";
 
 /// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
-pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
-    let path = match notice.kind() {
+pub(crate) fn page_path(notification: &Notice, coin_name: Option<&str>) -> String {
+    let path = match notification.kind() {
         NoticeKind::NewLogIn | NoticeKind::Security => "/account/security".into(),
         NoticeKind::WorkerSilent
         | NoticeKind::WorkerBack
         | NoticeKind::LowWork
-        | NoticeKind::Refusals => of_workers(notice),
+        | NoticeKind::Refusals => workers_path(notification),
         NoticeKind::Overflow | NoticeKind::Alarm => "/account/notifications".into(),
         _ => "/account".into(),
     };
@@ -24,9 +24,9 @@ pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
 }
 
 /// Returns the most specific page that shows every worker in the notification.
-fn of_workers(notice: &Notice) -> String {
-    let facts = &notice.facts;
-    let Some(first) = facts.first().filter(|_| notice.more == 0) else {
+fn workers_path(notification: &Notice) -> String {
+    let facts = &notification.facts;
+    let Some(first) = facts.first().filter(|_| notification.more == 0) else {
         return GROUPS.into();
     };
     if first.miner.is_empty() || facts.iter().any(|fact| fact.miner != first.miner) {
@@ -63,16 +63,16 @@ mod tests {
             worker: Some((*worker).into()),
             ..Fact::default()
         };
-        let notice = Notice {
+        let notification = Notice {
             kind: NoticeKind::WorkerSilent.into(),
             facts: workers.iter().map(fact).collect(),
             ..Notice::default()
         };
-        path_of(&notice, None)
+        page_path(&notification, None)
     }
 
     #[test]
-    fn the_link_leads_to_the_worker_or_to_a_page_that_lists_all_of_them() {
+    fn link_targets_narrowest_page_listing_all_workers() {
         assert_eq!(path(&[("a", "rack2-02")]), "/miner/a/rack2-02");
         assert_eq!(path(&[("a", "x.y/ä ?")]), "/miner/a/x%2Ey%2F%C3%A4%20%3F");
         assert_eq!(path(&[("a", "")]), "/miner/a");

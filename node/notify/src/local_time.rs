@@ -12,15 +12,15 @@ pub(crate) struct Zone(TimeZone);
 impl Zone {
     /// Looks up a time zone, falling back to UTC for an unknown name. Formatted times include their
     /// zone.
-    pub(crate) fn named(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         // Some systems lack the older names that browsers still send.
         let zone = TimeZone::get(name).or_else(|_| TimeZoneDatabase::bundled().get(name));
         Self(zone.unwrap_or(TimeZone::UTC))
     }
 
     /// Formats a time like `14 Nov 23:13 CET`.
-    pub(crate) fn show(&self, time_ms: u64) -> String {
-        let local = moment(time_ms).to_zoned_datetime(self.0.clone());
+    pub(crate) fn format_time(&self, time_ms: u64) -> String {
+        let local = to_timestamp(time_ms).to_zoned_datetime(self.0.clone());
         local.strftime("%-d %b %H:%M %Z").to_string()
     }
 
@@ -29,7 +29,7 @@ impl Zone {
     pub(crate) fn quiet_until_ms(&self, hours: QuietHours, now_ms: u64) -> Option<u64> {
         let (from, until) = (hours.from_minute, hours.until_minute);
         let is_quiet = |time_ms: u64| {
-            let local = self.0.to_datetime(moment(time_ms));
+            let local = self.0.to_datetime(to_timestamp(time_ms));
             let minute = local.hour() as u32 * 60 + local.minute() as u32;
             match from <= until {
                 true => (from..until).contains(&minute),
@@ -43,6 +43,6 @@ impl Zone {
     }
 }
 
-fn moment(time_ms: u64) -> Timestamp {
+fn to_timestamp(time_ms: u64) -> Timestamp {
     Timestamp::from_millisecond(time_ms as i64).unwrap_or_default()
 }

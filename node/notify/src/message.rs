@@ -1,16 +1,16 @@
 //! Transport-independent messages and delivery failures.
 
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use serde_json::Value;
 
 const TITLE_BYTES_MAX: usize = 200;
 /// With the title and link, this fits the 4,096 limit of Telegram and ntfy.
 const TEXT_BYTES_MAX: usize = 3_000;
-const WORDS_BYTES_MAX: usize = 200;
+const DETAIL_BYTES_MAX: usize = 200;
 /// Number of bytes of a server's response that are scanned for secrets.
-const WORDS_READ_BYTES_MAX: usize = 8_192;
+const DETAIL_SCAN_BYTES_MAX: usize = 8_192;
 /// Shorter strings occur in too many words to be redacted.
-const HIDDEN_BYTES_MIN: usize = 4;
+const REDACTED_BYTES_MIN: usize = 4;
 
 /// Plain text with at most one link.
 #[derive(Debug, Clone)]
@@ -41,13 +41,13 @@ impl Message {
         text: &str,
         link: Option<&str>,
     ) -> Self {
-        let lines: Vec<_> = text.lines().map(shown).collect();
+        let lines: Vec<_> = text.lines().map(sanitize).collect();
         Self {
             id: hex::encode(id),
             kind,
-            title: cut(&shown(title), TITLE_BYTES_MAX),
-            text: cut(&lines.join("\n"), TEXT_BYTES_MAX),
-            link: link.map(|link| shown(link).into_owned()),
+            title: truncate(&sanitize(title), TITLE_BYTES_MAX),
+            text: truncate(&lines.join("\n"), TEXT_BYTES_MAX),
+            link: link.map(|link| sanitize(link).into_owned()),
             unsubscribe_url: None,
             facts: Vec::new(),
             more: 0,
@@ -59,7 +59,7 @@ impl Message {
     /// Sets the pool name from the branding, if there is one.
     #[must_use]
     pub fn with_pool_name(self, name: Option<String>) -> Self {
-        let pool_name = name.map(|name| shown(&name).into_owned());
+        let pool_name = name.map(|name| sanitize(&name).into_owned());
         Self { pool_name, ..self }
     }
 
@@ -72,7 +72,7 @@ impl Message {
     }
 
     /// Returns `text` followed by the link.
-    pub(crate) fn linked(&self, text: &str) -> String {
+    pub(crate) fn append_link(&self, text: &str) -> String {
         match &self.link {
             Some(link) => format!("{text}\n\n{link}"),
             None => text.to_owned(),
@@ -82,13 +82,13 @@ impl Message {
 
 /// A delivery attempt that was not confirmed as accepted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{words}")]
+#[error("{detail}")]
 pub struct Failure {
     pub kind: FailureKind,
     /// The server's response on one line, with the contact and credentials replaced by `***`.
-    pub words: String,
+    pub detail: String,
     /// The retry delay requested by the server, in seconds, or 0 if there is none.
-    pub pause_s: u64,
+    pub retry_after_s: u64,
 }
 
 /// Classifies a failure for retries and for the contact's state.
@@ -96,45 +96,45 @@ pub struct Failure {
 pub enum FailureKind {
     /// Not accepted, but a retry may succeed. Includes the pool's own faults, such as a wrong
     /// password.
-    Later,
+    Transient,
     /// The message may have been accepted.
     Unknown,
     /// This message will never be accepted, but the contact is not at fault.
     Failed,
     /// The contact was rejected.
-    Refused,
+    Rejected,
     /// The contact no longer exists or has opted out.
     Gone,
 }
 
 impl FailureKind {
-    pub(crate) fn saying(self, words: impl Into<String>) -> Failure {
-        Failure { kind: self, words: words.into(), pause_s: 0 }
+    pub(crate) fn with_detail(self, detail: impl Into<String>) -> Failure {
+        Failure { kind: self, detail: detail.into(), retry_after_s: 0 }
     }
 }
 
 impl Failure {
     /// Redacts `secrets` and truncates the detail for the ledger and the log, because servers echo
     /// the request.
-    pub(crate) fn hiding(mut self, mut secrets: Vec<String>) -> Self {
-        let words = cut(&self.words, WORDS_READ_BYTES_MAX);
-        let mut words = shown(&words).into_owned();
-        secrets.retain(|secret| secret.len() >= HIDDEN_BYTES_MIN);
+    pub(crate) fn redact(mut self, mut secrets: Vec<String>) -> Self {
+        let detail = truncate(&self.detail, DETAIL_SCAN_BYTES_MAX);
+        let mut detail = sanitize(&detail).into_owned();
+        secrets.retain(|secret| secret.len() >= REDACTED_BYTES_MIN);
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         for secret in secrets {
-            let (lower, secret) = (words.to_ascii_lowercase(), secret.to_ascii_lowercase());
+            let (lower, secret) = (detail.to_ascii_lowercase(), secret.to_ascii_lowercase());
             for (at, _) in lower.rmatch_indices(&secret) {
-                words.replace_range(at..at + secret.len(), "***");
+                detail.replace_range(at..at + secret.len(), "***");
             }
         }
-        let words: Vec<_> = words.split_whitespace().collect();
-        self.words = cut(&words.join(" "), WORDS_BYTES_MAX);
+        let detail: Vec<_> = detail.split_whitespace().collect();
+        self.detail = truncate(&detail.join(" "), DETAIL_BYTES_MAX);
         self
     }
 }
 
 /// Truncates `text` to at most `bytes_max` bytes, ending in `...` if it was shortened.
-pub(crate) fn cut(text: &str, bytes_max: usize) -> String {
+pub(crate) fn truncate(text: &str, bytes_max: usize) -> String {
     if text.len() <= bytes_max {
         return text.to_owned();
     }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 use raftpool_ledger::command::Delivery;
 
-use crate::Way;
+use crate::Transport;
 use crate::outages::Outages;
 
 #[derive(Clone)]
 pub struct Metrics {
-    tries: IntCounterVec,
+    attempts: IntCounterVec,
     pub(crate) outages: Arc<Outages>,
     pub(crate) waiting: IntGauge,
     pub(crate) oldest_due_s: IntGauge,
@@ -27,10 +27,10 @@ impl Metrics {
         };
         let opts =
             Opts::new("raftpool_notices_total", "Notification delivery attempts by this node");
-        let tries = IntCounterVec::new(opts, &["way", "result"])?;
-        registry.register(Box::new(tries.clone()))?;
+        let attempts = IntCounterVec::new(opts, &["way", "result"])?;
+        registry.register(Box::new(attempts.clone()))?;
         let metrics = Self {
-            tries,
+            attempts,
             outages: Arc::default(),
             waiting: gauge(
                 "waiting",
@@ -52,10 +52,10 @@ impl Metrics {
             )?,
         };
         // Initialize the series to 0, so that the first attempt shows as an increase.
-        for way in Way::ALL {
+        for transport in Transport::ALL {
             use Delivery::{Failed, Refused, Retry, Sent, Unknown};
             for delivery in [Sent, Retry, Refused, Failed, Unknown] {
-                metrics.tries(way, delivery);
+                metrics.attempts(transport, delivery);
             }
         }
         Ok(metrics)
@@ -67,7 +67,7 @@ impl Metrics {
         self.outages.describe(now_ms)
     }
 
-    pub(crate) fn tries(&self, way: Way, delivery: Delivery) -> IntCounter {
+    pub(crate) fn attempts(&self, transport: Transport, delivery: Delivery) -> IntCounter {
         let result = match delivery {
             Delivery::Sent => "sent",
             Delivery::Retry | Delivery::Postponed => "retry",
@@ -75,6 +75,6 @@ impl Metrics {
             Delivery::Failed => "failed",
             Delivery::Unknown | Delivery::Unspecified => "unknown",
         };
-        self.tries.with_label_values(&[way.name(), result])
+        self.attempts.with_label_values(&[transport.name(), result])
     }
 }

@@ -7,22 +7,22 @@ use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, RaiseNotices, Sweep};
-use raftpool_ledger::notices::FINDINGS_MAX;
+use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{Clock, Cluster, Outcome, Rejection, compose};
 use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{Alarm, AlarmWatch, Metrics, Sender, Watcher, Ways};
+use crate::{Alarm, AlarmWatcher, Metrics, Sender, Transports, Watcher};
 
 /// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
 const TICK: Duration = Duration::from_secs(1);
-const LOOK: Duration = Duration::from_secs(60);
+const WATCH_INTERVAL: Duration = Duration::from_secs(60);
 /// The watcher sleeps for at least this multiple of the duration of its last poll.
-const REST: u32 = 3;
+const WATCHER_IDLE_FACTOR: u32 = 3;
 /// How long a stopping node waits for deliveries in flight.
-const LAST_WAIT: Duration = Duration::from_secs(3);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of attempts to propose a command. With the growing pauses, they outlast an
 /// election.
 const PROPOSALS_MAX: u32 = 8;
@@ -54,7 +54,7 @@ pub struct Service {
     pub cluster: Arc<dyn Cluster>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    pub ways: Arc<Ways>,
+    pub transports: Arc<Transports>,
     /// Decrypts contacts.
     pub keys: Arc<Keyring>,
     pub host: Arc<dyn Host>,
@@ -65,7 +65,7 @@ pub struct Service {
 
 /// The reason a step did not complete. The next step resumes from the ledger's state.
 #[derive(Debug, thiserror::Error)]
-pub enum Obstacle {
+pub enum NotifyError {
     /// The ledger could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
@@ -90,8 +90,8 @@ impl Service {
             loop {
                 let term = service.term();
                 tokio::select! {
-                    () = service.end_of(term) => {}
-                    () = service.lead(&mut sender), if term.is_some() => {}
+                    () = service.wait_for_term_change(term) => {}
+                    () = service.run_as_leader(&mut sender), if term.is_some() => {}
                 }
                 service.metrics.outages.clear();
                 service.metrics.waiting.set(0);
@@ -101,12 +101,12 @@ impl Service {
             }
         };
         stop.run_until_cancelled(terms).await;
-        let _ = timeout(LAST_WAIT, sender.land()).await;
+        let _ = timeout(SHUTDOWN_TIMEOUT, sender.drain()).await;
     }
 
     /// Proposes sweeps, which turn ledger events into notifications, prune old notifications and
     /// expire idle accounts. Proposes nothing if no sweep is due.
-    pub async fn sweep(&self) -> Result<(), Obstacle> {
+    pub async fn sweep(&self) -> Result<(), NotifyError> {
         for _ in 0..SWEEPS_MAX {
             if !self.read(|view, now_ms| view.is_sweep_due(now_ms)).await? {
                 break;
@@ -123,13 +123,13 @@ impl Service {
     }
 
     /// Returns the ledger's current coins, starting with the default coin.
-    pub(crate) async fn coins(&self) -> Result<Vec<Coin>, Obstacle> {
+    pub(crate) async fn coins(&self) -> Result<Vec<Coin>, NotifyError> {
         self.read(|view, _| view.coins()).await
     }
 
     /// Returns a copy of the service whose reads and commands are scoped to `coin`.
     pub(crate) fn for_coin(&self, coin: CoinId) -> Self {
-        Self { cluster: CoinCluster::of(self.cluster.clone(), coin), ..self.clone() }
+        Self { cluster: CoinCluster::wrap(self.cluster.clone(), coin), ..self.clone() }
     }
 
     /// Runs a query on a blocking thread, passing it the timestamp that the next command would
@@ -137,7 +137,7 @@ impl Service {
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         query: impl FnOnce(&LedgerView<'_>, u64) -> view::Result<T> + Send + 'static,
-    ) -> Result<T, Obstacle> {
+    ) -> Result<T, NotifyError> {
         let (cluster, now_ms) = (self.cluster.clone(), self.clock.now_ms());
         let reading = tokio::task::spawn_blocking(move || {
             cluster::read(&*cluster, |state| {
@@ -150,24 +150,24 @@ impl Service {
 
     /// Proposes a command, retrying while its outcome is unknown. Every command of this crate is
     /// safe to apply twice.
-    pub(crate) async fn propose(&self, body: Body) -> Result<(), Obstacle> {
+    pub(crate) async fn propose(&self, body: Body) -> Result<(), NotifyError> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.clock.now_ms(), body);
-        let mut tries = 1;
+        let mut attempts = 1;
         loop {
             match self.cluster.propose(command.clone()).await.map(|done| done.outcome) {
-                Ok(Outcome::Rejected(rejection)) => return Err(Obstacle::Rejected(rejection)),
+                Ok(Outcome::Rejected(rejection)) => return Err(NotifyError::Rejected(rejection)),
                 Ok(_) => return Ok(()),
                 Err(ProposeError::Unknown(_) | ProposeError::NotAccepted(_))
-                    if tries < PROPOSALS_MAX => {}
+                    if attempts < PROPOSALS_MAX => {}
                 Err(error) => return Err(error.into()),
             }
-            sleep(PROPOSAL_PAUSE * tries).await;
-            tries += 1;
+            sleep(PROPOSAL_PAUSE * attempts).await;
+            attempts += 1;
         }
     }
 
-    pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), Obstacle> {
+    pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), NotifyError> {
         for findings in findings.chunks(FINDINGS_MAX) {
             let findings = findings.to_vec();
             self.propose(Body::RaiseNotices(RaiseNotices { term, findings })).await?;
@@ -175,47 +175,47 @@ impl Service {
         Ok(())
     }
 
-    async fn end_of(&self, term: Option<u64>) {
+    async fn wait_for_term_change(&self, term: Option<u64>) {
         while self.term() == term {
             sleep(TICK).await;
         }
     }
 
-    async fn lead(self: &Arc<Self>, sender: &mut Sender) {
+    async fn run_as_leader(self: &Arc<Self>, sender: &mut Sender) {
         let sending = async {
             loop {
                 let next = Instant::now() + TICK;
-                log("housekeeping", self.sweep().await);
-                log("sender", sender.send_due(TICK).await);
+                log_failure("housekeeping", self.sweep().await);
+                log_failure("sender", sender.send_due(TICK).await);
                 tokio::time::sleep_until(next).await;
             }
         };
         let watching = async {
             let mut watcher = Watcher::new(self.clone());
             loop {
-                let began = Instant::now();
-                log("watcher", watcher.look().await);
-                sleep(LOOK.max(began.elapsed() * REST)).await;
+                let started = Instant::now();
+                log_failure("watcher", watcher.poll().await);
+                sleep(WATCH_INTERVAL.max(started.elapsed() * WATCHER_IDLE_FACTOR)).await;
             }
         };
         let alarming = async {
-            let mut alarms = AlarmWatch::new(self.clone());
+            let mut alarms = AlarmWatcher::new(self.clone());
             loop {
-                log("alarms", alarms.look().await);
-                sleep(LOOK).await;
+                log_failure("alarms", alarms.poll().await);
+                sleep(WATCH_INTERVAL).await;
             }
         };
-        let greeting = async {
-            if let Some(bot) = &self.ways.telegram {
-                bot.greet(self).await;
+        let bot_updates = async {
+            if let Some(bot) = &self.transports.telegram {
+                bot.run_updates(self).await;
             }
         };
-        tokio::join!(sending, watching, alarming, greeting);
+        tokio::join!(sending, watching, alarming, bot_updates);
     }
 }
 
-pub(crate) fn log(step: &'static str, result: Result<(), Obstacle>) {
-    if let Err(obstacle) = result {
-        tracing::warn!(step, %obstacle, "notification processing delayed");
+pub(crate) fn log_failure(step: &'static str, result: Result<(), NotifyError>) {
+    if let Err(error) = result {
+        tracing::warn!(step, obstacle = %error, "notification processing delayed");
     }
 }

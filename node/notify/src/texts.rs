@@ -3,15 +3,15 @@
 
 use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
-use raftpool_ledger::notices::{all_contacts, kind_name};
+use raftpool_ledger::notifications::{all_contacts, kind_name};
 use raftpool_ledger::sales::{provider_name, provider_title};
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use raftpool_ledger::users::followed;
 use raftpool_ledger::view::{Notice, NoticeSettings, User};
 use raftpool_secrets::{Keyring, Purpose};
 use serde_json::{Value, json};
 
-use crate::delivery::way_of;
+use crate::delivery::transport_for;
 use crate::local_time::Zone;
 use crate::{Contact, Host, Message, Service, links};
 
@@ -32,64 +32,70 @@ pub(crate) fn message(
     user: &User,
     settings: &NoticeSettings,
     coin: &Coin,
-    notice: &Notice,
+    notification: &Notice,
 ) -> Message {
     let writer = Writer {
         user,
         coin,
-        zone: Zone::named(&user.time_zone),
+        zone: Zone::from_name(&user.time_zone),
         host: &*service.host,
         settings,
         keys: &service.keys,
     };
-    let line = |fact| shown(&writer.line(fact)).into_owned();
-    let mut lines: Vec<_> = notice.facts.iter().map(line).collect();
-    if notice.more > 0 {
-        lines.push(format!("And {} more.", notice.more));
+    let line = |fact| sanitize(&writer.line(fact)).into_owned();
+    let mut lines: Vec<_> = notification.facts.iter().map(line).collect();
+    if notification.more > 0 {
+        lines.push(format!("And {} more.", notification.more));
     }
-    let is_security = notice.kind() == NoticeKind::Security;
-    if is_security && notice.deleted_name.is_empty() && !notice.facts.iter().all(is_by_pool) {
+    let is_security = notification.kind() == NoticeKind::Security;
+    if is_security
+        && notification.deleted_name.is_empty()
+        && !notification.facts.iter().all(is_by_pool)
+    {
         lines.push("If you did not expect this, secure your account.".into());
     }
     let site = service.url.as_ref().map(|url| url.trim_end_matches('/'));
     let named_coin = Some(coin).filter(|coin| !coin.params.id.is_default());
     let coin_name = named_coin.map(|coin| coin.name.clone());
-    let link = site.map(|site| format!("{site}{}", links::path_of(notice, coin_name.as_deref())));
+    let link =
+        site.map(|site| format!("{site}{}", links::page_path(notification, coin_name.as_deref())));
     // A restored ledger reuses notification IDs, but with different timestamps.
-    let id = (u128::from(notice.raised_at_ms) << 64 | u128::from(notice.id)).to_be_bytes();
-    let kind = kind_name(notice.kind());
+    let id =
+        (u128::from(notification.raised_at_ms) << 64 | u128::from(notification.id)).to_be_bytes();
+    let kind = kind_name(notification.kind());
     // The coin comes first, because long titles are truncated at the end.
     let title = match named_coin {
-        Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notice)),
-        None => writer.title(notice),
+        Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notification)),
+        None => writer.title(notification),
     };
     Message {
         unsubscribe_url: service
             .host
-            .unsubscribe_url(user.id, notice.contact_id)
+            .unsubscribe_url(user.id, notification.contact_id)
             .filter(|_| !is_security),
-        facts: notice.facts.iter().map(for_programs).collect(),
-        more: notice.more,
+        facts: notification.facts.iter().map(fact_json).collect(),
+        more: notification.more,
         coin: coin_name,
         ..Message::new(id, kind, &title, &lines.join("\n"), link.as_deref())
     }
 }
 
 impl Writer<'_> {
-    fn title(&self, notice: &Notice) -> String {
-        let count = notice.facts.len() as u64 + notice.more;
-        let first = notice.facts.first().map(name).unwrap_or_default();
-        let who = match count {
+    fn title(&self, notification: &Notice) -> String {
+        let count = notification.facts.len() as u64 + notification.more;
+        let first = notification.facts.first().map(name).unwrap_or_default();
+        let subject = match count {
             0 | 1 => first,
             _ => format!("{first} and {} more", count - 1),
         };
-        let are_over = notice.more == 0 && notice.facts.iter().all(|fact| fact.is_resolved);
-        let are_banned = notice.more == 0 && notice.facts.iter().all(is_ban);
-        match notice.kind() {
-            NoticeKind::PayoutSent if count == 1 && notice.facts.iter().any(is_sale) => {
-                format!("{} paid", notice.facts[0].text)
+        let are_resolved =
+            notification.more == 0 && notification.facts.iter().all(|fact| fact.is_resolved);
+        let are_banned = notification.more == 0 && notification.facts.iter().all(is_ban);
+        match notification.kind() {
+            NoticeKind::PayoutSent if count == 1 && notification.facts.iter().any(is_sale) => {
+                format!("{} paid", notification.facts[0].text)
             }
-            NoticeKind::PayoutSent => format!("{} paid", self.amount(notice.amount_atomic)),
+            NoticeKind::PayoutSent => format!("{} paid", self.amount(notification.amount_atomic)),
             NoticeKind::PayoutHeld => "Payouts on hold".into(),
             NoticeKind::PayoutFailed => "Payout failed".into(),
             NoticeKind::ThresholdChanged => "Minimum payout changed".into(),
@@ -97,14 +103,14 @@ impl Writer<'_> {
             NoticeKind::Security => format!("Security alert for {}", self.user.name),
             NoticeKind::BlockFound if count > 1 => format!("{count} blocks found"),
             NoticeKind::BlockFound => "Block found".into(),
-            NoticeKind::WorkerSilent if are_banned => format!("Banned: {who}"),
-            NoticeKind::WorkerSilent => format!("Offline: {who}"),
-            NoticeKind::WorkerBack => format!("Back online: {who}"),
-            NoticeKind::LowWork => format!("Low hashrate: {who}"),
-            NoticeKind::Refusals => format!("Rejected shares: {who}"),
+            NoticeKind::WorkerSilent if are_banned => format!("Banned: {subject}"),
+            NoticeKind::WorkerSilent => format!("Offline: {subject}"),
+            NoticeKind::WorkerBack => format!("Back online: {subject}"),
+            NoticeKind::LowWork => format!("Low hashrate: {subject}"),
+            NoticeKind::Refusals => format!("Rejected shares: {subject}"),
             NoticeKind::PoolOutage => "Pool hashrate dropped".into(),
-            NoticeKind::Alarm if are_over => format!("Alert resolved: {who}"),
-            NoticeKind::Alarm => format!("Alert: {who}"),
+            NoticeKind::Alarm if are_resolved => format!("Alert resolved: {subject}"),
+            NoticeKind::Alarm => format!("Alert: {subject}"),
             NoticeKind::Overflow | NoticeKind::Unspecified => {
                 format!("Daily notification limit exceeded by {count}")
             }
@@ -114,9 +120,10 @@ impl Writer<'_> {
     /// Renders one line. No line begins with a user-chosen name, which could act as a formula when
     /// pasted.
     fn line(&self, fact: &Fact) -> String {
-        let (at, since) = (self.zone.show(fact.time_ms), self.zone.show(fact.since_ms));
+        let (at, since) =
+            (self.zone.format_time(fact.time_ms), self.zone.format_time(fact.since_ms));
         let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
-        let who = match fact.worker {
+        let subject = match fact.worker {
             Some(_) => format!("Worker {} ({address})", name(fact)),
             None => format!("Group {}", name(fact)),
         };
@@ -152,15 +159,17 @@ impl Writer<'_> {
                 )
             }
             NoticeKind::Security => self.security_line(fact, &at),
-            NoticeKind::BlockFound => format!("{who} found a block at height {number} on {at}."),
-            NoticeKind::WorkerSilent => stopped(fact, &who, &since),
-            NoticeKind::WorkerBack => format!("{who} came back online on {at}."),
+            NoticeKind::BlockFound => {
+                format!("{subject} found a block at height {number} on {at}.")
+            }
+            NoticeKind::WorkerSilent => offline_line(fact, &subject, &since),
+            NoticeKind::WorkerBack => format!("{subject} came back online on {at}."),
             NoticeKind::LowWork => {
                 let (now, usual) = (hashrate(*observed), hashrate(*expected));
-                format!("{who} has averaged {now} since {since} (usually {usual}).")
+                format!("{subject} has averaged {now} since {since} (usually {usual}).")
             }
             NoticeKind::Refusals => {
-                format!("{who} has had {observed} of {expected} shares rejected since {since}.")
+                format!("{subject} has had {observed} of {expected} shares rejected since {since}.")
             }
             NoticeKind::PoolOutage => {
                 format!("The pool's total hashrate dropped by a third or more at about {since}.")
@@ -176,7 +185,7 @@ impl Writer<'_> {
     fn sale(&self, fact: &Fact) -> String {
         let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
         let (fiat, provider) = (&fact.text, provider_title(fact.provider()));
-        let at = self.zone.show(fact.time_ms);
+        let at = self.zone.format_time(fact.time_ms);
         match fact.kind() {
             NoticeKind::PayoutSent => {
                 format!("Paid {fiat} through {provider} for {amount} of {address} on {at}.")
@@ -206,7 +215,7 @@ impl Writer<'_> {
     fn security_line(&self, fact: &Fact, at: &str) -> String {
         let event = self.security(fact);
         if fact.effective_at_ms > 0 {
-            let until = self.zone.show(fact.effective_at_ms);
+            let until = self.zone.format_time(fact.effective_at_ms);
             format!("{event} on {at}. It takes full effect on {until}.")
         } else if fact.security() == SecurityEvent::Secured {
             format!(
@@ -270,7 +279,7 @@ impl Writer<'_> {
             ),
             E::OperatorFactorAdded => format!(
                 "A first 2FA method was added to the operator account {}",
-                without_links(&fact.name)
+                defang(&fact.name)
             ),
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
@@ -280,23 +289,22 @@ impl Writer<'_> {
             E::Secured => "The account was secured with a new password".into(),
             E::PendingCancelled => "Pending changes from other sessions were cancelled".into(),
             E::Deleted => "The account was deleted".into(),
-            E::ApproverAdded => format!(
-                "Permission to approve payouts was granted to {}",
-                without_links(&fact.name)
-            ),
+            E::ApproverAdded => {
+                format!("Permission to approve payouts was granted to {}", defang(&fact.name))
+            }
             E::Unspecified => "A security setting was changed".into(),
         }
     }
 
     fn contact(&self, id: u64) -> String {
         let known = all_contacts(self.settings).find(|contact| contact.id == id);
-        let named = known.and_then(|known| {
+        let description = known.and_then(|known| {
             let plain = self.open(Purpose::CONTACT, &known.sealed)?;
-            let contact = Contact::of_plain(way_of(known.channel())?, &plain);
-            let masked = without_links(&contact.masked());
-            Some(format!("The {} channel {masked}", contact.way.label()))
+            let contact = Contact::from_plaintext(transport_for(known.channel())?, &plain);
+            let masked = defang(&contact.masked());
+            Some(format!("The {} channel {masked}", contact.transport.label()))
         });
-        named.unwrap_or_else(|| "A notification channel".into())
+        description.unwrap_or_else(|| "A notification channel".into())
     }
 
     fn open(&self, purpose: Purpose, sealed: &[u8]) -> Option<Vec<u8>> {
@@ -319,27 +327,29 @@ fn is_ban(fact: &Fact) -> bool {
     fact.kind() == NoticeKind::WorkerSilent && !fact.text.is_empty()
 }
 
-fn stopped(fact: &Fact, who: &str, since: &str) -> String {
+fn offline_line(fact: &Fact, subject: &str, since: &str) -> String {
     match is_ban(fact) {
         true => {
-            let reason = without_links(&fact.text);
-            format!("{who} is banned and has had no accepted share since {since}. Reason: {reason}")
+            let reason = defang(&fact.text);
+            format!(
+                "{subject} is banned and has had no accepted share since {since}. Reason: {reason}"
+            )
         }
-        false => format!("{who} has not submitted a share since {since}."),
+        false => format!("{subject} has not submitted a share since {since}."),
     }
 }
 
 fn name(fact: &Fact) -> String {
     match fact.worker.as_deref().filter(|_| fact.name.is_empty()) {
         Some("") => "(no name)".into(),
-        Some(worker) => without_links(&shown(worker)),
+        Some(worker) => defang(&sanitize(worker)),
         None => fact.name.clone(),
     }
 }
 
 /// Breaks up domain names. Anyone can mine to an address under any worker name, and clients would
 /// turn `refund.example` into a link.
-fn without_links(name: &str) -> String {
+fn defang(name: &str) -> String {
     let mut parts = name.split('.');
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -359,15 +369,15 @@ fn hashrate(per_second: u64) -> String {
 
 /// Returns the machine-readable form. Amounts and IDs are decimal strings, so that JSON parsers do
 /// not round them.
-fn for_programs(fact: &Fact) -> Value {
+fn fact_json(fact: &Fact) -> Value {
     let mut fields = json!({
         "kind": kind_name(fact.kind()),
         "time_ms": fact.time_ms,
         "since_ms": (fact.since_ms != 0).then_some(fact.since_ms),
         "address": (!fact.miner.is_empty()).then_some(&fact.miner),
-        "worker": fact.worker.as_deref().map(shown),
+        "worker": fact.worker.as_deref().map(sanitize),
         "group": (fact.group_id != 0).then(|| fact.group_id.to_string()),
-        "name": shown(&fact.name),
+        "name": sanitize(&fact.name),
         "number": fact.number,
         "amount_atomic": fact.amount_atomic.to_string(),
         "transaction": (fact.kind() == NoticeKind::PayoutSent && !fact.text.is_empty()).then_some(&fact.text),

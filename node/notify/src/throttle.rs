@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-use crate::{Contact, Way};
+use crate::{Contact, Transport};
 
 /// The defaults of an ntfy server: a burst of this many requests, then one per interval.
 const NTFY_BURST: u64 = 60;
@@ -11,7 +11,7 @@ const NTFY_INTERVAL_MS: u64 = 5_000;
 /// A 429 may concern only one recipient, so it pauses the others for at most this long.
 const PAUSE_MAX_MS: u64 = 60_000;
 
-type Provider = (Way, Option<String>);
+type Provider = (Transport, Option<String>);
 
 #[derive(Default)]
 pub(crate) struct Throttle(Mutex<HashMap<Provider, Budget>>);
@@ -26,14 +26,14 @@ struct Budget {
 impl Throttle {
     /// Admits and counts a message, or returns the time until which its provider is throttled.
     pub(crate) fn admit(&self, contact: &Contact, now_ms: u64) -> Result<(), u64> {
-        self.with(contact, now_ms, |budget| {
+        self.with_budget(contact, now_ms, |budget| {
             let burst_ms = (NTFY_BURST - 1) * NTFY_INTERVAL_MS;
             let free_at_ms = budget.refilled_at_ms.saturating_sub(burst_ms);
             let free_at_ms = free_at_ms.max(budget.paused_until_ms);
             if now_ms < free_at_ms {
                 return Err(free_at_ms);
             }
-            if contact.way == Way::Ntfy {
+            if contact.transport == Transport::Ntfy {
                 budget.refilled_at_ms = budget.refilled_at_ms.max(now_ms) + NTFY_INTERVAL_MS;
             }
             Ok(())
@@ -44,26 +44,26 @@ impl Throttle {
     /// Applies a pause requested by the provider.
     pub(crate) fn pause(&self, contact: &Contact, now_ms: u64, pause_s: u64) {
         let until_ms = now_ms + pause_s.saturating_mul(1_000).min(PAUSE_MAX_MS);
-        self.with(contact, now_ms, |budget| {
+        self.with_budget(contact, now_ms, |budget| {
             budget.paused_until_ms = budget.paused_until_ms.max(until_ms);
         });
     }
 
-    fn with<T>(
+    fn with_budget<T>(
         &self,
         contact: &Contact,
         now_ms: u64,
-        act: impl FnOnce(&mut Budget) -> T,
+        update: impl FnOnce(&mut Budget) -> T,
     ) -> Option<T> {
-        let host = match contact.way {
-            Way::Mail | Way::Sms | Way::Telegram => None,
+        let host = match contact.transport {
+            Transport::Mail | Transport::Sms | Transport::Telegram => None,
             // With a token, the limits apply to the token's owner instead.
-            Way::Ntfy if contact.secret.is_none() => contact.host(),
-            Way::Ntfy | Way::Discord | Way::Webhook => return None,
+            Transport::Ntfy if contact.secret.is_none() => contact.host(),
+            Transport::Ntfy | Transport::Discord | Transport::Webhook => return None,
         };
         let mut budgets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         budgets.retain(|_, budget| now_ms < budget.paused_until_ms.max(budget.refilled_at_ms));
-        Some(act(budgets.entry((contact.way, host)).or_default()))
+        Some(update(budgets.entry((contact.transport, host)).or_default()))
     }
 }
 
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     fn topic(url: &str) -> Contact {
-        Contact::of_plain(Way::Ntfy, url.as_bytes())
+        Contact::from_plaintext(Transport::Ntfy, url.as_bytes())
     }
 
     #[test]
@@ -87,9 +87,9 @@ mod tests {
     }
 
     #[test]
-    fn a_pause_holds_for_every_receiver_of_the_provider_and_no_other() {
+    fn pause_applies_to_all_recipients_of_one_provider() {
         let throttle = Throttle::default();
-        let chat = |id: &[u8]| Contact::of_plain(Way::Telegram, id);
+        let chat = |id: &[u8]| Contact::from_plaintext(Transport::Telegram, id);
         throttle.pause(&chat(b"1"), 0, 7);
         assert_eq!(throttle.admit(&chat(b"2"), 0), Err(7_000));
         assert_eq!(throttle.admit(&topic("https://a.test/0"), 0), Ok(()));

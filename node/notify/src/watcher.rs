@@ -12,16 +12,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::notices::FINDINGS_MAX;
+use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::worker_state::OfflineAfter;
 
-use crate::judge::SPAN_MS;
-use crate::{Obstacle, Service};
+use crate::detector::SPAN_MS;
+use crate::{NotifyError, Service};
 
 /// Time allowed for miners to reconnect after the pool recovers.
 const GRACE_MS: u64 = 600_000;
 /// Number of accounts listed per read.
-const PAGE: usize = 200;
+const PAGE_SIZE: usize = 200;
 
 /// Detects problems with workers and groups, and their recovery.
 pub struct Watcher {
@@ -35,9 +35,9 @@ struct CoinWatcher {
     /// The service, scoped to this coin.
     service: Service,
     /// The term, and the time since which the pool has been healthy in it.
-    calm: Option<(u64, u64)>,
+    healthy: Option<(u64, u64)>,
     /// The span in which the series were last evaluated.
-    judged_span: u64,
+    evaluated_span: u64,
 }
 
 /// Worker counts from one poll.
@@ -50,12 +50,12 @@ struct Counts {
 
 /// State shared by all accounts during one poll.
 #[derive(Clone, Copy)]
-struct Look {
+struct PollContext {
     now_ms: u64,
     /// Start of the period that counts against workers, or `None` while the pool may be at fault.
-    calm_since_ms: Option<u64>,
+    healthy_since_ms: Option<u64>,
     /// Whether a span has ended since the last poll.
-    is_thorough: bool,
+    is_new_span: bool,
     /// Start of the most recent pool-wide slump.
     slump_ms: Option<u64>,
     offline: OfflineAfter,
@@ -72,7 +72,7 @@ impl Watcher {
     /// # Errors
     ///
     /// Returns the first error; the other coins are still checked.
-    pub async fn look(&mut self) -> Result<(), Obstacle> {
+    pub async fn poll(&mut self) -> Result<(), NotifyError> {
         let Some(term) = self.service.term() else {
             return Ok(());
         };
@@ -85,12 +85,12 @@ impl Watcher {
             let watcher = self.coins.entry(coin).or_insert_with(|| CoinWatcher {
                 coin,
                 service: self.service.for_coin(coin),
-                calm: None,
-                judged_span: 0,
+                healthy: None,
+                evaluated_span: 0,
             });
-            match watcher.look(term).await {
+            match watcher.poll(term).await {
                 Ok(counts) => total.add(counts),
-                Err(obstacle) => result = result.and(Err(obstacle)),
+                Err(error) => result = result.and(Err(error)),
             }
         }
         result?;
@@ -108,11 +108,11 @@ impl Counts {
 }
 
 impl CoinWatcher {
-    async fn look(&mut self, term: u64) -> Result<Counts, Obstacle> {
-        let look = self.begin(term).await?;
+    async fn poll(&mut self, term: u64) -> Result<Counts, NotifyError> {
+        let poll = self.begin(term).await?;
         let (mut after, mut counts, mut findings) = (None, Counts::default(), Vec::new());
         loop {
-            let page = self.service.read(move |view, _| view.subscribers(after, PAGE)).await?;
+            let page = self.service.read(move |view, _| view.subscribers(after, PAGE_SIZE)).await?;
             if page.is_empty() {
                 break;
             }
@@ -120,7 +120,7 @@ impl CoinWatcher {
                 after = Some(user.id);
                 let reading = self
                     .service
-                    .read(move |view, _| account::examine(view, &user, &settings, look));
+                    .read(move |view, _| account::examine(view, &user, &settings, poll));
                 let (found, workers) = reading.await?;
                 counts.add(workers);
                 findings.extend(found);
@@ -131,24 +131,24 @@ impl CoinWatcher {
             }
         }
         self.service.raise(term, &findings).await?;
-        self.judged_span = look.now_ms / SPAN_MS;
+        self.evaluated_span = poll.now_ms / SPAN_MS;
         Ok(counts)
     }
 
-    async fn begin(&mut self, term: u64) -> Result<Look, Obstacle> {
-        let calm = self.calm.take();
+    async fn begin(&mut self, term: u64) -> Result<PollContext, NotifyError> {
+        let healthy = self.healthy.take();
         self.service.cluster.linearize().await?;
         let reading = self.service.read(|view, now_ms| Ok((pool::examine(view, now_ms)?, now_ms)));
         let (pool, now_ms) = reading.await?;
-        let since_ms = match calm {
-            Some((of, since_ms)) if of == term && !pool.is_in_slump => since_ms,
+        let since_ms = match healthy {
+            Some((healthy_term, since_ms)) if healthy_term == term && !pool.is_in_slump => since_ms,
             _ => now_ms,
         };
-        self.calm = Some((term, since_ms));
-        Ok(Look {
+        self.healthy = Some((term, since_ms));
+        Ok(PollContext {
             now_ms,
-            calm_since_ms: (now_ms >= since_ms + GRACE_MS).then_some(since_ms),
-            is_thorough: now_ms / SPAN_MS != self.judged_span,
+            healthy_since_ms: (now_ms >= since_ms + GRACE_MS).then_some(since_ms),
+            is_new_span: now_ms / SPAN_MS != self.evaluated_span,
             slump_ms: pool.slump_ms,
             offline: OfflineAfter::at_interval(self.service.host.share_interval_ms(self.coin)),
         })

@@ -24,7 +24,7 @@ pub enum AlarmKind {
     /// Blocks that are not in the ledger pay the pool's address and have not been reviewed.
     StrayBlocks,
     /// The ledger rejected a command that the chain's state requires.
-    CommandRefused,
+    CommandRejected,
     /// The ledger's settings specify a different network or pool address than this node's.
     SettingsDiffer,
     /// The daemon is on a different network.
@@ -51,7 +51,7 @@ pub enum AlarmKind {
     /// The wallet fails to build the open payout.
     BuildFailing,
     /// A payout should be in progress, but has not advanced for most of a minute.
-    Standstill,
+    Stalled,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
     PayeeQuarantined,
     /// The open payout awaits an operator's approval.
@@ -77,7 +77,7 @@ impl AlarmKind {
         Self::DaemonMissing,
         Self::HistoryPruned,
         Self::StrayBlocks,
-        Self::CommandRefused,
+        Self::CommandRejected,
         Self::SettingsDiffer,
         Self::WrongNetwork,
         Self::NoWallet,
@@ -90,7 +90,7 @@ impl AlarmKind {
         Self::NonceContested,
         Self::VariantsExhausted,
         Self::BuildFailing,
-        Self::Standstill,
+        Self::Stalled,
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
         Self::PoolFeesTooLow,
@@ -109,7 +109,7 @@ impl AlarmKind {
             Self::DaemonMissing => "daemon_missing",
             Self::HistoryPruned => "history_pruned",
             Self::StrayBlocks => "stray_blocks",
-            Self::CommandRefused => "command_refused",
+            Self::CommandRejected => "command_refused",
             Self::SettingsDiffer => "settings_differ",
             Self::WrongNetwork => "wrong_network",
             Self::NoWallet => "no_wallet",
@@ -122,7 +122,7 @@ impl AlarmKind {
             Self::NonceContested => "nonce_contested",
             Self::VariantsExhausted => "variants_exhausted",
             Self::BuildFailing => "build_failing",
-            Self::Standstill => "standstill",
+            Self::Stalled => "standstill",
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",
             Self::PoolFeesTooLow => "pool_fees_too_low",
@@ -151,11 +151,11 @@ pub struct Alarm {
 }
 
 /// The detail and start time of each active alarm, by kind and scope.
-type Standing = BTreeMap<(AlarmKind, u64), (String, u64)>;
+type ActiveAlarms = BTreeMap<(AlarmKind, u64), (String, u64)>;
 
 /// A handle to one control loop's alarms, which raises and clears them within one scope.
 pub struct Alarms {
-    standing: Arc<Mutex<Standing>>,
+    active: Arc<Mutex<ActiveAlarms>>,
     /// A payout ID, so that one payout's progress does not clear another's alarm, or 0 for all
     /// other alarms.
     scope: u64,
@@ -168,13 +168,13 @@ impl Alarms {
         for kind in AlarmKind::ALL {
             gauge.with_label_values(&[control_loop, kind.as_str()]).set(0);
         }
-        Self { standing: Arc::default(), scope: 0, control_loop, gauge }
+        Self { active: Arc::default(), scope: 0, control_loop, gauge }
     }
 
     /// Returns a handle to the same alarms with a different scope.
     pub(crate) fn scoped(&self, scope: u64) -> Arc<Self> {
         Arc::new(Self {
-            standing: self.standing.clone(),
+            active: self.active.clone(),
             scope,
             control_loop: self.control_loop,
             gauge: self.gauge.clone(),
@@ -183,9 +183,8 @@ impl Alarms {
 
     /// Raises an alarm, or updates the detail of an active one.
     pub(crate) fn raise(&self, kind: AlarmKind, detail: String, now_ms: u64) {
-        let mut standing = self.standing.lock();
-        let (old, _) =
-            standing.entry((kind, self.scope)).or_insert_with(|| (String::new(), now_ms));
+        let mut active = self.active.lock();
+        let (old, _) = active.entry((kind, self.scope)).or_insert_with(|| (String::new(), now_ms));
         if *old != detail {
             tracing::error!(reconciler = self.control_loop, alarm = %kind, detail, "payout alarm");
             *old = detail;
@@ -207,12 +206,12 @@ impl Alarms {
         self.clear_where(|_| true);
     }
 
-    fn clear_where(&self, is_over: impl Fn((AlarmKind, u64)) -> bool) {
-        let mut standing = self.standing.lock();
-        let over: Vec<_> = standing.keys().copied().filter(|key| is_over(*key)).collect();
-        for key @ (kind, _) in over {
-            standing.remove(&key);
-            if standing.keys().all(|(other, _)| *other != kind) {
+    fn clear_where(&self, should_clear: impl Fn((AlarmKind, u64)) -> bool) {
+        let mut active = self.active.lock();
+        let cleared: Vec<_> = active.keys().copied().filter(|key| should_clear(*key)).collect();
+        for key @ (kind, _) in cleared {
+            active.remove(&key);
+            if active.keys().all(|(other, _)| *other != kind) {
                 tracing::info!(reconciler = self.control_loop, alarm = %kind, "payout alarm cleared");
                 self.gauge.with_label_values(&[self.control_loop, kind.as_str()]).set(0);
             }
@@ -222,7 +221,7 @@ impl Alarms {
     /// Returns one alarm per active kind, combining the details of all scopes.
     pub fn list(&self) -> Vec<Alarm> {
         let mut alarms: Vec<Alarm> = Vec::new();
-        for ((kind, _), (detail, since_ms)) in self.standing.lock().iter() {
+        for ((kind, _), (detail, since_ms)) in self.active.lock().iter() {
             match alarms.last_mut().filter(|last| last.kind == *kind) {
                 Some(last) => {
                     if !last.detail.contains(detail) {

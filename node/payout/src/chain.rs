@@ -16,12 +16,12 @@ use raftpool_coin::payout::{
 use raftpool_ledger::coin::Currency;
 
 use crate::PayoutConfig;
-use crate::obstacle::{Obstacle, with_causes};
+use crate::wait_reason::{WaitReason, with_causes};
 use crate::wallet_trust::Rescans;
 
 use outputs::Anchors;
 pub(crate) use raftpool_coin::payout::{SignedTransaction, Tip};
-pub(crate) use wallet::{Holdings, NotBuilt, PoolWallet};
+pub(crate) use wallet::{BuildError, PoolWallet, WalletBalance};
 use wallet_choice::WalletFailures;
 
 /// The control loops' interface to the chain.
@@ -66,25 +66,25 @@ impl Chain {
 
     /// Returns the tip, after checking that the daemon is on the right network, has peers and is
     /// not behind them.
-    pub(crate) async fn believed_tip(&self) -> Result<Tip, Obstacle> {
+    pub(crate) async fn trusted_tip(&self) -> Result<Tip, WaitReason> {
         let info = self.daemons.info().await;
-        let info = info.map_err(Obstacle::daemon("chain info"))?;
+        let info = info.map_err(WaitReason::daemon("chain info"))?;
         if info.network != self.coin.network() {
-            return Err(Obstacle::WrongNetwork {
+            return Err(WaitReason::WrongNetwork {
                 found: info.network,
                 wanted: self.coin.network(),
             });
         }
         let sync = self.coin.sync_status().await;
-        let sync = sync.map_err(Obstacle::daemon("sync status"))?;
+        let sync = sync.map_err(WaitReason::daemon("sync status"))?;
         if let Some(best) = sync.best_topoheight {
             let ours = sync.our_topoheight;
             if best > ours.saturating_add(self.config.daemon_lag_max) {
-                return Err(Obstacle::DaemonBehind { ours, best });
+                return Err(WaitReason::DaemonBehind { ours, best });
             }
         }
         if sync.lacks_peers {
-            return Err(Obstacle::NoPeers);
+            return Err(WaitReason::NoPeers);
         }
         Ok(info.tip)
     }
@@ -97,8 +97,8 @@ impl Chain {
 
     /// Looks up a block by hash. `None` means that the daemon does not know it, which does not
     /// imply that it is orphaned.
-    pub(crate) async fn block(&self, hash: [u8; 32]) -> Result<Option<ChainBlock>, Obstacle> {
+    pub(crate) async fn block(&self, hash: [u8; 32]) -> Result<Option<ChainBlock>, WaitReason> {
         let block = self.daemons.block(hash).await;
-        block.map_err(Obstacle::daemon("block"))
+        block.map_err(WaitReason::daemon("block"))
     }
 }

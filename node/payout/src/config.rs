@@ -16,15 +16,15 @@ pub struct PayoutConfig {
     /// Interval between chain polls when nothing else wakes a control loop.
     pub step_interval: Duration,
     /// Minimum interval between steps triggered by ledger changes.
-    pub poke_gap: Duration,
+    pub wake_debounce: Duration,
     /// Heights past stability before an unordered or unknown block may be orphaned.
     pub orphan_margin_heights: u64,
     /// Consecutive observations of a missing block before it is orphaned.
-    pub orphan_sightings: u32,
+    pub orphan_observations: u32,
     /// Consecutive observations of a slot used by an unknown transaction before payouts are paused.
-    pub foreign_sightings: u32,
+    pub foreign_observations: u32,
     /// Minimum time between two observations for them to count separately.
-    pub sighting_gap: Duration,
+    pub observation_gap: Duration,
     /// Number of stable blocks summarized by one published network sample. Must be 1 to 1440, and
     /// the same on all nodes.
     pub sample_blocks: u64,
@@ -45,7 +45,7 @@ pub struct PayoutConfig {
     /// Failed builds or fee estimates after which the payees are probed one by one.
     pub builds_max: u32,
     /// Permanent rejections of a variant before another one is built.
-    pub refusals_max: u32,
+    pub rejections_max: u32,
     /// Maximum number of variants per payout.
     pub variants_max: u32,
     /// Interval between broadcasts of the same transaction.
@@ -54,9 +54,9 @@ pub struct PayoutConfig {
     pub retry_interval: Duration,
     /// How long payouts may make no expected progress before an alarm is raised. Together with
     /// `step_interval`, this should stay below a minute.
-    pub standstill_max: Duration,
+    pub stall_timeout: Duration,
     /// Timeout for wallet queries that do not build a transaction.
-    pub wallet_patience: Duration,
+    pub wallet_timeout: Duration,
     /// Minimum time for which a payee that causes wallet failures is excluded.
     pub payee_quarantine: Duration,
     /// Providers through which this node makes no sales. Their miners are paid on chain.
@@ -67,11 +67,11 @@ impl Default for PayoutConfig {
     fn default() -> Self {
         Self {
             step_interval: Duration::from_secs(5),
-            poke_gap: Duration::from_secs(1),
+            wake_debounce: Duration::from_secs(1),
             orphan_margin_heights: 24,
-            orphan_sightings: 3,
-            foreign_sightings: 3,
-            sighting_gap: Duration::from_secs(10),
+            orphan_observations: 3,
+            foreign_observations: 3,
+            observation_gap: Duration::from_secs(10),
             // Ten minutes.
             sample_blocks: 120,
             daemon_lag_max: 5,
@@ -81,12 +81,12 @@ impl Default for PayoutConfig {
             fee_budget_percent: 200,
             fee_share_max_percent: 10,
             builds_max: 3,
-            refusals_max: 3,
+            rejections_max: 3,
             variants_max: 8,
             resend_interval: Duration::from_secs(15),
             retry_interval: Duration::from_secs(30),
-            standstill_max: Duration::from_secs(40),
-            wallet_patience: Duration::from_secs(10),
+            stall_timeout: Duration::from_secs(40),
+            wallet_timeout: Duration::from_secs(10),
             payee_quarantine: Duration::from_secs(3600),
             disabled_gateways: Vec::new(),
         }
@@ -96,11 +96,11 @@ impl Default for PayoutConfig {
 impl PayoutConfig {
     pub(crate) fn validate(&self) -> Result<(), StartError> {
         let counts = [
-            ("orphan_sightings", self.orphan_sightings),
-            ("foreign_sightings", self.foreign_sightings),
+            ("orphan_sightings", self.orphan_observations),
+            ("foreign_sightings", self.foreign_observations),
             ("fee_share_max_percent", self.fee_share_max_percent),
             ("builds_max", self.builds_max),
-            ("refusals_max", self.refusals_max),
+            ("refusals_max", self.rejections_max),
             ("variants_max", self.variants_max),
         ];
         for (field, value) in counts {

@@ -12,7 +12,7 @@ use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
-use crate::obstacle::{Obstacle, with_causes};
+use crate::wait_reason::{WaitReason, with_causes};
 use crate::{PayoutConfig, PayoutPoint, StepHook};
 
 /// State shared by the control loops.
@@ -24,7 +24,7 @@ pub struct Context {
     pub(crate) hook: Option<StepHook>,
     pub(crate) metrics: Metrics,
     /// The topoheight up to which the scanner has searched for pool blocks. Set only on the leader.
-    pub(crate) looked_up_to: Mutex<Option<u64>>,
+    pub(crate) scanned_up_to: Mutex<Option<u64>>,
 }
 
 /// A command body with its step name and the hook points around its proposal.
@@ -47,7 +47,7 @@ impl Context {
         self.clock.now_ms()
     }
 
-    pub(crate) fn at(&self, point: PayoutPoint) {
+    pub(crate) fn run_hook(&self, point: PayoutPoint) {
         if let Some(hook) = &self.hook {
             hook(point);
         }
@@ -56,30 +56,30 @@ impl Context {
     pub(crate) fn read<T: Send>(
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
-    ) -> Result<T, Obstacle> {
-        let answer = read(self.cluster.as_ref(), |state| query(&LedgerView::new(state)));
-        answer.map_err(|error| self.unreadable(&error))
+    ) -> Result<T, WaitReason> {
+        let result = read(self.cluster.as_ref(), |state| query(&LedgerView::new(state)));
+        result.map_err(|error| self.read_failed(&error))
     }
 
     /// Waits until this node has applied all committed entries, so that it does not act on a record
     /// that is stale from another leader's term.
-    pub(crate) async fn linearize(&self) -> Result<(), Obstacle> {
-        let answer = self.cluster.linearize().await;
-        answer.map(drop).map_err(|error| self.unreadable(&error))
+    pub(crate) async fn linearize(&self) -> Result<(), WaitReason> {
+        let result = self.cluster.linearize().await;
+        result.map(drop).map_err(|error| self.read_failed(&error))
     }
 
-    fn unreadable(&self, error: &ReadError) -> Obstacle {
+    fn read_failed(&self, error: &ReadError) -> WaitReason {
         self.metrics.failed("read_ledger");
-        Obstacle::Ledger(with_causes(error))
+        WaitReason::Ledger(with_causes(error))
     }
 
     /// Proposes a command. An unknown outcome is an error; the next step reads the result from the
     /// ledger.
-    pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, Obstacle> {
+    pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, WaitReason> {
         let Proposal { step, before, after, body } = proposal;
-        self.at(before);
+        self.run_hook(before);
         let committed = self.commit(step, body).await;
-        self.at(after);
+        self.run_hook(after);
         committed
     }
 
@@ -88,31 +88,31 @@ impl Context {
         &self,
         step: &'static str,
         body: Body,
-    ) -> Result<Committed, Obstacle> {
+    ) -> Result<Committed, WaitReason> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.now_ms(), body);
         match self.cluster.propose(command).await {
             Ok(Committed { outcome: Outcome::Rejected(rejection), .. }) => {
                 self.metrics.failed(step);
-                Err(Obstacle::Rejected { step, rejection })
+                Err(WaitReason::Rejected { step, rejection })
             }
             Ok(committed) => Ok(committed),
             Err(error) => {
                 self.metrics.failed(step);
-                Err(Obstacle::NotCommitted { step, error: with_causes(&error) })
+                Err(WaitReason::NotCommitted { step, error: with_causes(&error) })
             }
         }
     }
 
-    /// Like [`Chain::believed_tip`], but raises an alarm if the daemon is on another network.
-    pub(crate) async fn synced_tip(&self, alarms: &Alarms) -> Result<Tip, Obstacle> {
-        let tip = self.chain.believed_tip().await;
+    /// Like [`Chain::trusted_tip`], but raises an alarm if the daemon is on another network.
+    pub(crate) async fn synced_tip(&self, alarms: &Alarms) -> Result<Tip, WaitReason> {
+        let tip = self.chain.trusted_tip().await;
         match &tip {
-            Err(obstacle @ Obstacle::WrongNetwork { .. }) => {
-                alarms.raise(AlarmKind::WrongNetwork, obstacle.to_string(), self.now_ms());
+            Err(reason @ WaitReason::WrongNetwork { .. }) => {
+                alarms.raise(AlarmKind::WrongNetwork, reason.to_string(), self.now_ms());
             }
             // The daemon's network is unknown.
-            Err(Obstacle::Daemon { .. }) => {}
+            Err(WaitReason::Daemon { .. }) => {}
             _ => alarms.clear(AlarmKind::WrongNetwork),
         }
         tip
@@ -120,21 +120,21 @@ impl Context {
 
     /// Fails if the coin has moved to another wallet since this node started, in which case its
     /// daemons and wallet still report on the former one.
-    pub(crate) fn check_wallet_is_current(&self) -> Result<(), Obstacle> {
+    pub(crate) fn check_wallet_is_current(&self) -> Result<(), WaitReason> {
         let settings = self.read(|view| view.settings())?;
-        let settings = settings.ok_or(Obstacle::NoSettings)?;
+        let settings = settings.ok_or(WaitReason::NoSettings)?;
         let mismatch = self.identity_mismatch(&settings.network, &settings.pool_address);
         mismatch.map_or(Ok(()), Err)
     }
 
-    fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<Obstacle> {
+    fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<WaitReason> {
         let ours = self.chain.coin.network();
         if network != ours {
-            Some(Obstacle::SettingsDiffer { field: "network", ledger: network.into(), ours })
+            Some(WaitReason::SettingsDiffer { field: "network", ledger: network.into(), ours })
         } else if pool_address != self.chain.pool() {
             let ours = self.chain.pool().to_owned();
             let ledger = pool_address.to_owned();
-            Some(Obstacle::SettingsDiffer { field: "pool address", ledger, ours })
+            Some(WaitReason::SettingsDiffer { field: "pool address", ledger, ours })
         } else {
             None
         }
@@ -146,11 +146,11 @@ impl Context {
         network: &str,
         pool_address: &str,
         alarms: &Alarms,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         match self.identity_mismatch(network, pool_address) {
-            Some(obstacle) => {
-                alarms.raise(AlarmKind::SettingsDiffer, obstacle.to_string(), self.now_ms());
-                Err(obstacle)
+            Some(reason) => {
+                alarms.raise(AlarmKind::SettingsDiffer, reason.to_string(), self.now_ms());
+                Err(reason)
             }
             None => {
                 alarms.clear(AlarmKind::SettingsDiffer);

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use crate::alarm::{Alarm, Alarms};
 use crate::context::Context;
-use crate::status::Last;
+use crate::status::StepRecord;
 
 /// Compares the ledger with the chain and takes one step at a time.
 pub trait ControlLoop: Send + 'static {
@@ -39,28 +39,28 @@ pub trait Step: Clone + Display + PartialEq + Send + Sync + 'static {
 }
 
 /// A running control loop.
-pub(crate) struct Running<S> {
+pub(crate) struct LoopHandle<S> {
     log: Arc<StepLog<S>>,
     alarms: Arc<Alarms>,
     task: JoinHandle<()>,
 }
 
-impl<S: Step> Running<S> {
+impl<S: Step> LoopHandle<S> {
     /// Creates a control loop from the context and its alarms, and spawns it.
     pub(crate) fn start<R: ControlLoop<Step = S>>(
         ctx: &Arc<Context>,
         stopped: watch::Receiver<bool>,
-        make: impl FnOnce(Arc<Context>, Arc<Alarms>) -> R,
+        create: impl FnOnce(Arc<Context>, Arc<Alarms>) -> R,
     ) -> Self {
         let alarms = Arc::new(Alarms::new(R::NAME, ctx.metrics.alarm.clone()));
         let log = Arc::new(StepLog::new(R::NAME, ctx.clock.clone()));
-        let control_loop = make(ctx.clone(), alarms.clone());
+        let control_loop = create(ctx.clone(), alarms.clone());
         let task = tokio::spawn(run(ctx.clone(), control_loop, log.clone(), stopped));
         Self { log, alarms, task }
     }
 
     /// Returns the latest step and the latest step that changed something.
-    pub(crate) fn steps(&self) -> (Option<Last<S>>, Option<Last<S>>) {
+    pub(crate) fn steps(&self) -> (Option<StepRecord<S>>, Option<StepRecord<S>>) {
         let steps = self.log.steps.lock().clone();
         (steps.newest, steps.acted)
     }
@@ -74,7 +74,7 @@ impl<S: Step> Running<S> {
     }
 
     /// Waits for the task to exit after a stop was requested.
-    pub(crate) async fn ended(self) {
+    pub(crate) async fn join(self) {
         if let Err(error) = self.task.await
             && error.is_panic()
         {
@@ -91,8 +91,8 @@ struct StepLog<S> {
 
 #[derive(Clone)]
 struct Steps<S> {
-    newest: Option<Last<S>>,
-    acted: Option<Last<S>>,
+    newest: Option<StepRecord<S>>,
+    acted: Option<StepRecord<S>>,
 }
 
 impl<S: Step> StepLog<S> {
@@ -101,11 +101,11 @@ impl<S: Step> StepLog<S> {
     }
 
     /// Records a step. A waiting step is logged only when its reason changes.
-    fn note(&self, step: &S) {
-        let last = Last { step: step.clone(), at_ms: self.clock.now_ms() };
+    fn record(&self, step: &S) {
+        let last = StepRecord { step: step.clone(), at_ms: self.clock.now_ms() };
         let mut steps = self.steps.lock();
-        let is_news = steps.newest.as_ref().is_none_or(|last| last.step != *step);
-        if is_news && !step.has_acted() {
+        let has_changed = steps.newest.as_ref().is_none_or(|last| last.step != *step);
+        if has_changed && !step.has_acted() {
             tracing::debug!(reconciler = self.name, state = %step, "payout state");
         }
         if step.has_acted() {
@@ -121,7 +121,7 @@ async fn run<R: ControlLoop>(
     log: Arc<StepLog<R::Step>>,
     mut stopped: watch::Receiver<bool>,
 ) {
-    let mut pace = Pace::new(&ctx);
+    let mut pacer = Pacer::new(&ctx);
     loop {
         let step = tokio::select! {
             step = control_loop.step() => step,
@@ -129,21 +129,21 @@ async fn run<R: ControlLoop>(
         };
         ctx.metrics.steps.with_label_values(&[R::NAME]).inc();
         ctx.metrics.leading.set(i64::from(step.is_leading()));
-        log.note(&step);
-        if !step.has_acted() && pace.wait(&mut stopped).await.is_break() {
+        log.record(&step);
+        if !step.has_acted() && pacer.wait(&mut stopped).await.is_break() {
             return;
         }
     }
 }
 
 /// Decides when the next step runs.
-struct Pace {
+struct Pacer {
     events: BoxStream<ClusterEvent>,
     has_events: bool,
     ctx: Arc<Context>,
 }
 
-impl Pace {
+impl Pacer {
     fn new(ctx: &Arc<Context>) -> Self {
         Self { events: ctx.cluster.watch(), has_events: true, ctx: ctx.clone() }
     }
@@ -153,7 +153,7 @@ impl Pace {
     async fn wait(&mut self, stopped: &mut watch::Receiver<bool>) -> ControlFlow<()> {
         let now = Instant::now();
         let timer = now + self.ctx.config.step_interval;
-        let gap = (now + self.ctx.config.poke_gap).min(timer);
+        let gap = (now + self.ctx.config.wake_debounce).min(timer);
         let mut wake_at = timer;
         loop {
             tokio::select! {

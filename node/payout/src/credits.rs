@@ -16,14 +16,14 @@ use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::context::{Context, Proposal};
 use crate::control_loop::{ControlLoop, Step};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
 /// applied, and a busy log slows steps down, so the run backs off as the pool's load rises.
-const REST_FACTOR: u32 = 4;
+const PAUSE_FACTOR: u32 = 4;
 /// Caps the pause, because a step that waited for a distant or lost quorum did not occupy the
 /// ledger for all that time.
-const REST_MAX: Duration = Duration::from_millis(500);
+const PAUSE_MAX: Duration = Duration::from_millis(500);
 /// How long a run may remain due before an alarm is raised.
 const OVERDUE: Duration = Duration::from_secs(3_600);
 
@@ -32,7 +32,7 @@ const OVERDUE: Duration = Duration::from_secs(3_600);
 pub(crate) enum CreditStep {
     NotLeading,
     NotDue,
-    Waiting(Obstacle),
+    Waiting(WaitReason),
     Taken,
 }
 
@@ -71,7 +71,7 @@ impl CreditRunner {
         Self { ctx, alarms, due_since: None }
     }
 
-    async fn advance(&mut self) -> Result<CreditStep, Obstacle> {
+    async fn advance(&mut self) -> Result<CreditStep, WaitReason> {
         let (now_ms, metrics) = (self.ctx.now_ms(), &self.ctx.metrics);
         if !self.ctx.read(|view| view.is_credit_due(now_ms))? {
             if let Some(due) = self.due_since.take() {
@@ -92,12 +92,12 @@ impl CreditRunner {
         self.ctx.propose(proposal).await?;
         let took = began.elapsed();
         metrics.credit_step_seconds.observe(took.as_secs_f64());
-        tokio::time::sleep((took * REST_FACTOR).min(REST_MAX)).await;
+        tokio::time::sleep((took * PAUSE_FACTOR).min(PAUSE_MAX)).await;
         Ok(CreditStep::Taken)
     }
 
     /// Runs after the incentive run, which returns the fees that it did not use.
-    async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, Obstacle> {
+    async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, WaitReason> {
         if !self.ctx.read(|view| view.are_fee_recipients_due(now_ms))? {
             return Ok(CreditStep::NotDue);
         }
@@ -127,7 +127,7 @@ impl fmt::Display for CreditStep {
         match self {
             Self::NotLeading => write!(f, "another node is the leader"),
             Self::NotDue => write!(f, "no daily incentive run is due"),
-            Self::Waiting(obstacle) => write!(f, "waiting: {obstacle}"),
+            Self::Waiting(reason) => write!(f, "waiting: {reason}"),
             Self::Taken => write!(f, "the run is in progress"),
         }
     }

@@ -36,14 +36,14 @@ impl SlotState {
     }
 
     /// Returns whether the slot is used and no reorganization can free it.
-    pub(crate) fn is_used_for_good(self) -> bool {
+    pub(crate) fn is_finally_used(self) -> bool {
         self.stable == Slot::Used && self.is_consistent
     }
 }
 
 /// The state of a payout's slot and transactions, as reported by a synced daemon.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Facts {
+pub(crate) struct ChainState {
     /// The slot shared by all variants.
     pub(crate) slot: SlotState,
     pub(crate) stable_topoheight: u64,
@@ -55,9 +55,9 @@ pub(crate) struct Facts {
 
 /// This node's broadcast history for one variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct Sent {
+pub(crate) struct SendState {
     /// Permanent rejections since the variant was last accepted.
-    pub(crate) refusals: u32,
+    pub(crate) rejections: u32,
     /// Sequence number of the latest broadcast, or 0 if this node never sent the variant.
     pub(crate) order: u64,
     /// Whether the resend interval has elapsed.
@@ -90,17 +90,21 @@ pub(crate) enum Decision {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Bounds {
-    pub(crate) refusals_max: u32,
+pub(crate) struct RetryLimits {
+    pub(crate) rejections_max: u32,
     pub(crate) variants_max: usize,
 }
 
 /// Decides the next action for a payout that has at least one variant.
-pub(crate) fn decide(facts: &Facts, sent: &[Sent], bounds: Bounds) -> Decision {
-    let slot = facts.slot;
-    if let Some((variant, execution)) = executed(facts) {
+pub(crate) fn decide(
+    chain_state: &ChainState,
+    sent: &[SendState],
+    limits: RetryLimits,
+) -> Decision {
+    let slot = chain_state.slot;
+    if let Some((variant, execution)) = executed(chain_state) {
         let topoheight = execution.topoheight;
-        if topoheight > facts.stable_topoheight {
+        if topoheight > chain_state.stable_topoheight {
             return Decision::AwaitStability { variant, topoheight };
         }
         if slot.stable != Slot::Used {
@@ -123,27 +127,27 @@ pub(crate) fn decide(facts: &Facts, sent: &[Sent], bounds: Bounds) -> Decision {
         Slot::NotReached => return Decision::SlotBehind,
         Slot::Free => {}
     }
-    if let Some(variant) = facts.pending.iter().position(|pending| *pending) {
+    if let Some(variant) = chain_state.pending.iter().position(|pending| *pending) {
         return Decision::AwaitExecution { variant };
     }
-    send(slot, sent, bounds)
+    send(slot, sent, limits)
 }
 
 /// Returns the executed variant with the lowest topoheight. There is at most one unless daemons
 /// disagree.
-fn executed(facts: &Facts) -> Option<(usize, Execution)> {
-    let known = facts.executions.iter().enumerate();
+fn executed(chain_state: &ChainState) -> Option<(usize, Execution)> {
+    let known = chain_state.executions.iter().enumerate();
     known
         .filter_map(|(variant, execution)| Some((variant, (*execution)?)))
         .min_by_key(|(_, execution)| execution.topoheight)
 }
 
 /// Chooses the variant to send when the slot is free and nothing is pending.
-fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
-    let usable = sent.iter().rposition(|sent| sent.refusals < bounds.refusals_max);
+fn send(slot: SlotState, sent: &[SendState], limits: RetryLimits) -> Decision {
+    let usable = sent.iter().rposition(|sent| sent.rejections < limits.rejections_max);
     let (variant, exhausted) = match usable {
         Some(newest) => (newest, false),
-        None if slot.is_free() && sent.len() < bounds.variants_max => {
+        None if slot.is_free() && sent.len() < limits.variants_max => {
             return Decision::BuildVariant;
         }
         // A rejected variant may become valid again after a reorganization, so try each in turn.
@@ -163,7 +167,7 @@ fn send(slot: SlotState, sent: &[Sent], bounds: Bounds) -> Decision {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { refusals_max: 3, variants_max: 2 };
+    const LIMITS: RetryLimits = RetryLimits { rejections_max: 3, variants_max: 2 };
 
     fn slot(top: Slot, stable: Slot) -> SlotState {
         SlotState { top, stable, is_consistent: true }
@@ -174,8 +178,8 @@ mod tests {
     }
 
     /// One unsent variant with a free slot, unknown to the daemon.
-    fn facts() -> Facts {
-        Facts {
+    fn chain_state() -> ChainState {
+        ChainState {
             slot: slot(Slot::Free, Slot::Free),
             stable_topoheight: 100,
             executions: vec![None],
@@ -183,121 +187,123 @@ mod tests {
         }
     }
 
-    fn sent(refusals: u32, order: u64, is_due: bool) -> Sent {
-        Sent { refusals, order, is_due }
+    fn sent(rejections: u32, order: u64, is_due: bool) -> SendState {
+        SendState { rejections, order, is_due }
     }
 
-    fn decided(facts: &Facts, sent: &[Sent]) -> Decision {
-        decide(facts, sent, BOUNDS)
+    fn decided(chain_state: &ChainState, sent: &[SendState]) -> Decision {
+        decide(chain_state, sent, LIMITS)
     }
 
     #[test]
     fn executed_at_or_below_the_stable_topoheight_is_final() {
-        let facts = Facts {
+        let state = ChainState {
             executions: vec![execution(100)],
             slot: slot(Slot::Used, Slot::Used),
-            ..facts()
+            ..chain_state()
         };
         let expected = Decision::Confirm { variant: 0, execution: execution(100).unwrap() };
-        assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
+        assert_eq!(decided(&state, &[sent(0, 1, true)]), expected);
     }
 
     #[test]
     fn executed_above_the_stable_topoheight_is_not_final() {
-        let facts = Facts {
+        let state = ChainState {
             executions: vec![execution(101)],
             slot: slot(Slot::Used, Slot::Free),
-            ..facts()
+            ..chain_state()
         };
         let expected = Decision::AwaitStability { variant: 0, topoheight: 101 };
-        assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
+        assert_eq!(decided(&state, &[sent(0, 1, true)]), expected);
     }
 
     #[test]
-    fn a_final_execution_whose_slot_is_still_free_is_not_believed() {
-        let facts = Facts { executions: vec![execution(100)], ..facts() };
-        assert!(matches!(decided(&facts, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
+    fn stable_execution_with_free_slot_is_inconsistent() {
+        let state = ChainState { executions: vec![execution(100)], ..chain_state() };
+        assert!(matches!(decided(&state, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
     }
 
     #[test]
-    fn the_executed_variant_decides_whichever_it_is() {
-        let facts = Facts {
+    fn any_executed_variant_is_confirmed() {
+        let state = ChainState {
             executions: vec![None, execution(90)],
             pending: vec![true, false],
             slot: slot(Slot::Used, Slot::Used),
-            ..facts()
+            ..chain_state()
         };
-        let decision = decided(&facts, &[sent(0, 1, true), sent(0, 2, true)]);
+        let decision = decided(&state, &[sent(0, 1, true), sent(0, 2, true)]);
         assert!(matches!(decision, Decision::Confirm { variant: 1, .. }), "{decision:?}");
     }
 
     #[test]
-    fn pending_waits_and_sends_nothing() {
-        let facts = Facts { pending: vec![true], ..facts() };
+    fn pending_variant_is_not_resent() {
+        let state = ChainState { pending: vec![true], ..chain_state() };
         let expected = Decision::AwaitExecution { variant: 0 };
-        assert_eq!(decided(&facts, &[sent(0, 1, true)]), expected);
+        assert_eq!(decided(&state, &[sent(0, 1, true)]), expected);
     }
 
     #[test]
-    fn neither_pending_nor_executed_sends_the_same_bytes_again_when_due() {
+    fn unknown_variant_is_resent_when_due() {
         let due = Decision::Send { variant: 0, exhausted: false };
-        assert_eq!(decided(&facts(), &[sent(0, 0, true)]), due);
-        assert_eq!(decided(&facts(), &[sent(2, 7, true)]), due);
+        assert_eq!(decided(&chain_state(), &[sent(0, 0, true)]), due);
+        assert_eq!(decided(&chain_state(), &[sent(2, 7, true)]), due);
         let early = Decision::AwaitResend { variant: 0, exhausted: false };
-        assert_eq!(decided(&facts(), &[sent(0, 1, false)]), early);
+        assert_eq!(decided(&chain_state(), &[sent(0, 1, false)]), early);
     }
 
     #[test]
-    fn a_variant_refused_for_good_is_followed_by_another_with_the_same_slot() {
-        assert_eq!(decided(&facts(), &[sent(3, 3, true)]), Decision::BuildVariant);
+    fn permanent_rejection_builds_new_variant() {
+        assert_eq!(decided(&chain_state(), &[sent(3, 3, true)]), Decision::BuildVariant);
         // Not while the free slot is not stable: an execution may just have been undone.
-        let undone = Facts { slot: slot(Slot::Free, Slot::NotReached), ..facts() };
+        let undone = ChainState { slot: slot(Slot::Free, Slot::NotReached), ..chain_state() };
         assert!(matches!(decided(&undone, &[sent(3, 3, true)]), Decision::Send { .. }));
         // Not while any variant is pending.
-        let pending = Facts { pending: vec![true], ..facts() };
+        let pending = ChainState { pending: vec![true], ..chain_state() };
         assert!(matches!(decided(&pending, &[sent(3, 3, true)]), Decision::AwaitExecution { .. }));
     }
 
     #[test]
-    fn the_newest_variant_that_is_not_refused_is_sent() {
-        let facts = Facts { executions: vec![None; 2], pending: vec![false; 2], ..facts() };
-        let decision = decided(&facts, &[sent(3, 3, true), sent(0, 0, true)]);
+    fn newest_unrejected_variant_is_sent() {
+        let state =
+            ChainState { executions: vec![None; 2], pending: vec![false; 2], ..chain_state() };
+        let decision = decided(&state, &[sent(3, 3, true), sent(0, 0, true)]);
         assert_eq!(decision, Decision::Send { variant: 1, exhausted: false });
     }
 
     #[test]
-    fn when_all_variants_are_refused_they_are_tried_in_turn() {
-        let facts = Facts { executions: vec![None; 2], pending: vec![false; 2], ..facts() };
-        let decision = decided(&facts, &[sent(3, 8, true), sent(3, 9, true)]);
+    fn exhausted_variants_are_retried_in_turn() {
+        let state =
+            ChainState { executions: vec![None; 2], pending: vec![false; 2], ..chain_state() };
+        let decision = decided(&state, &[sent(3, 8, true), sent(3, 9, true)]);
         assert_eq!(decision, Decision::Send { variant: 0, exhausted: true });
-        let decision = decided(&facts, &[sent(4, 10, true), sent(3, 9, true)]);
+        let decision = decided(&state, &[sent(4, 10, true), sent(3, 9, true)]);
         assert_eq!(decision, Decision::Send { variant: 1, exhausted: true });
     }
 
     #[test]
-    fn a_slot_used_for_good_by_nothing_of_ours_is_a_foreign_spend() {
-        let facts = Facts { slot: slot(Slot::Used, Slot::Used), ..facts() };
-        assert_eq!(decided(&facts, &[sent(0, 1, true)]), Decision::ForeignSpend);
+    fn stable_unknown_use_of_slot_is_foreign_spend() {
+        let state = ChainState { slot: slot(Slot::Used, Slot::Used), ..chain_state() };
+        assert_eq!(decided(&state, &[sent(0, 1, true)]), Decision::ForeignSpend);
     }
 
     #[test]
-    fn a_slot_used_only_at_the_top_is_no_foreign_spend_yet() {
-        let facts = Facts { slot: slot(Slot::Used, Slot::Free), ..facts() };
-        assert_eq!(decided(&facts, &[sent(0, 1, true)]), Decision::SlotTakenUnstable);
+    fn unstable_use_of_slot_is_not_foreign_spend() {
+        let state = ChainState { slot: slot(Slot::Used, Slot::Free), ..chain_state() };
+        assert_eq!(decided(&state, &[sent(0, 1, true)]), Decision::SlotTakenUnstable);
     }
 
     #[test]
-    fn a_daemon_that_is_behind_moves_nothing() {
-        let facts = Facts { slot: slot(Slot::NotReached, Slot::NotReached), ..facts() };
-        assert_eq!(decided(&facts, &[sent(3, 3, true)]), Decision::SlotBehind);
+    fn lagging_daemon_causes_no_action() {
+        let state = ChainState { slot: slot(Slot::NotReached, Slot::NotReached), ..chain_state() };
+        assert_eq!(decided(&state, &[sent(3, 3, true)]), Decision::SlotBehind);
     }
 
     #[test]
-    fn answers_that_cannot_both_be_true_are_not_believed() {
-        let facts = Facts {
+    fn contradictory_slot_state_is_inconsistent() {
+        let state = ChainState {
             slot: SlotState { is_consistent: false, ..slot(Slot::Free, Slot::Used) },
-            ..facts()
+            ..chain_state()
         };
-        assert!(matches!(decided(&facts, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
+        assert!(matches!(decided(&state, &[sent(0, 1, true)]), Decision::Inconsistent(_)));
     }
 }

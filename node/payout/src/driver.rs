@@ -9,7 +9,6 @@ mod abandoned;
 mod build;
 pub(crate) mod eviction;
 mod fee;
-pub(crate) mod insight;
 mod isolation;
 mod lanes;
 mod reservation;
@@ -17,50 +16,51 @@ pub(crate) mod sent;
 mod signed;
 pub(crate) mod snapshot;
 mod solvency;
-mod standstill;
+mod stall;
+pub(crate) mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
-use raftpool_ledger::text::counted;
+use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 use tokio::time::Instant;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
-use crate::chain::slots::{NonceFacts, TakenSlot};
+use crate::chain::slots::{NonceInfo, TakenSlot};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
-use crate::driver::insight::Insight;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
-use crate::plan::suspicion::Suspicion;
-use crate::sightings::Sightings;
+use crate::driver::view::DriverView;
+use crate::observations::ObservationCounter;
+use crate::plan::quarantine::PayeeIsolation;
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
 /// The payout control loop.
 pub struct PayoutDriver {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    memory: Memory,
+    state: VolatileState,
     /// The active lane. `alarms` is scoped to it.
     lane: Lane,
-    insight: Arc<Mutex<Insight>>,
+    driver_view: Arc<Mutex<DriverView>>,
 }
 
 /// Derived state that is lost on a restart or a leadership change and then rebuilt.
-struct Memory {
-    suspicion: Suspicion,
+struct VolatileState {
+    isolation: PayeeIsolation,
     audit: AddressAudit,
     /// Observations that the chain's next free slot is too low.
-    behind: Sightings<u64>,
+    behind: ObservationCounter<u64>,
     /// Observations that the wallet does not cover the pool's liabilities.
-    short: Sightings<()>,
+    shortfalls: ObservationCounter<()>,
     /// Abandoned payouts whose slot another transaction has used permanently.
     defunct: BTreeSet<u64>,
     /// The lanes of open payouts between their turns.
@@ -69,13 +69,13 @@ struct Memory {
     acted: Turn,
 }
 
-impl Memory {
+impl VolatileState {
     fn new(ctx: &Context) -> Self {
         Self {
-            suspicion: Suspicion::default(),
+            isolation: PayeeIsolation::default(),
             audit: AddressAudit::default(),
-            behind: Sightings::new(ctx.config.sighting_gap),
-            short: Sightings::new(ctx.config.sighting_gap),
+            behind: ObservationCounter::new(ctx.config.observation_gap),
+            shortfalls: ObservationCounter::new(ctx.config.observation_gap),
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
             acted: Turn::Opening,
@@ -90,63 +90,63 @@ impl ControlLoop for PayoutDriver {
 
     /// Performs the next payout action, if any.
     async fn step(&mut self) -> PayoutStep {
-        self.look().await
+        self.run_step().await
     }
 }
 
 impl PayoutDriver {
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        let memory = Memory::new(&ctx);
-        Self { lane: Lane::new(&ctx), ctx, alarms, memory, insight: Arc::default() }
+        let state = VolatileState::new(&ctx);
+        Self { lane: Lane::new(&ctx), ctx, alarms, state, driver_view: Arc::default() }
     }
 
     /// Returns a shared view of the driver's state, updated after each step.
-    pub fn insight(&self) -> Arc<Mutex<Insight>> {
-        self.insight.clone()
+    pub fn driver_view(&self) -> Arc<Mutex<DriverView>> {
+        self.driver_view.clone()
     }
 
     pub fn context(&self) -> Arc<Context> {
         self.ctx.clone()
     }
 
-    async fn look(&mut self) -> PayoutStep {
+    async fn run_step(&mut self) -> PayoutStep {
         let Some(term) = self.ctx.leading_term() else {
-            self.memory = Memory::new(&self.ctx);
+            self.state = VolatileState::new(&self.ctx);
             self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();
-            *self.insight.lock() = Insight::default();
+            *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };
         let step = self.take_turns(term).await;
-        let lanes = self.memory.lanes.values().chain([&self.lane]);
-        *self.insight.lock() = Insight {
+        let lanes = self.state.lanes.values().chain([&self.lane]);
+        *self.driver_view.lock() = DriverView {
             is_leading: true,
             slots: lanes.filter_map(|lane| lane.slot.clone()).collect(),
-            defunct: self.memory.defunct.clone(),
-            suspicion: self.memory.suspicion.clone(),
+            defunct: self.state.defunct.clone(),
+            isolation: self.state.isolation.clone(),
         };
         step
     }
 
     async fn take_turn(&mut self, term: u64, turn: Turn) -> PayoutStep {
         let outcome = self.advance(term, turn).await;
-        self.conclude(outcome)
+        self.finish_turn(outcome)
     }
 
-    fn conclude(&mut self, outcome: Result<PayoutStep, Obstacle>) -> PayoutStep {
-        self.watch_standstill(&outcome);
+    fn finish_turn(&mut self, outcome: Result<PayoutStep, WaitReason>) -> PayoutStep {
+        self.check_stall(&outcome);
         match outcome {
             Ok(step) => step,
-            Err(obstacle) => {
-                self.note(&obstacle);
-                PayoutStep::Waiting(obstacle.to_string())
+            Err(reason) => {
+                self.report_wait(&reason);
+                PayoutStep::Waiting(reason.to_string())
             }
         }
     }
 
-    async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, Obstacle> {
+    async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, WaitReason> {
         let snapshot = self.read_ledger()?;
-        self.note_open(turn.payout(&snapshot));
+        self.update_open_payout(turn.payout(&snapshot));
         if !matches!(turn, Turn::Payout(_)) {
             if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {
                 return Ok(confirmed);
@@ -158,11 +158,11 @@ impl PayoutDriver {
         // The earlier read only decided whether to continue. Acting requires a current record.
         self.ctx.linearize().await?;
         let snapshot = self.read_ledger()?;
-        let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
+        let settings = snapshot.settings.as_ref().ok_or(WaitReason::NoSettings)?;
         self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         match turn.payout(&snapshot) {
             None => match turn {
-                Turn::Payout(id) => Err(Obstacle::Ended(id)),
+                Turn::Payout(id) => Err(WaitReason::Ended(id)),
                 Turn::Everything | Turn::Opening => self.reserve(&snapshot, term).await,
             },
             Some(payout) if payout.status == PayoutStatus::Reserved => {
@@ -172,7 +172,7 @@ impl PayoutDriver {
         }
     }
 
-    fn read_ledger(&self) -> Result<LedgerSnapshot, Obstacle> {
+    fn read_ledger(&self) -> Result<LedgerSnapshot, WaitReason> {
         let now_ms = self.ctx.now_ms();
         let snapshot = self.ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
         let metrics = &self.ctx.metrics;
@@ -191,13 +191,13 @@ impl PayoutDriver {
     }
 
     /// Updates the lane's open payout and the approval alarm.
-    fn note_open(&mut self, open: Option<&Payout>) {
+    fn update_open_payout(&mut self, open: Option<&Payout>) {
         let open_id = open.map(|payout| payout.id);
         self.lane.open_id = open_id.unwrap_or(0);
         if open_id.is_none() {
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
-        let is_open = |slot: &NonceFacts| Some(slot.payout_id) == open_id;
+        let is_open = |slot: &NonceInfo| Some(slot.payout_id) == open_id;
         self.lane.slot = self.lane.slot.take().filter(is_open);
         let Some(payout) = open.filter(|open| open.awaits_approval()) else {
             return self.alarms.clear(AlarmKind::ApprovalWanted);
@@ -212,60 +212,60 @@ impl PayoutDriver {
             payout.id,
             total(|payee| payee.debit_atomic),
             total(|payee| payee.transfer_atomic),
-            counted(payout.payees.len(), "recipient")
+            pluralize(payout.payees.len(), "recipient")
         );
         self.alarms.raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
     }
 
     /// Counts failures, and raises alarms for wait reasons that need an operator.
-    fn note(&self, obstacle: &Obstacle) {
+    fn report_wait(&self, reason: &WaitReason) {
         let now_ms = self.ctx.now_ms();
-        match obstacle {
-            Obstacle::Rejected { rejection, .. } if !is_overtaken(rejection) => {
-                self.alarms.raise(AlarmKind::CommandRefused, obstacle.to_string(), now_ms);
+        match reason {
+            WaitReason::Rejected { rejection, .. } if !is_lost_race(rejection) => {
+                self.alarms.raise(AlarmKind::CommandRejected, reason.to_string(), now_ms);
             }
-            Obstacle::NoWallet => {
+            WaitReason::NoWallet => {
                 let detail = "payouts are due, but the leader has no wallet and no other node has \
                     a working one: configure or start a wallet on any node";
                 self.alarms.raise(AlarmKind::NoWallet, detail.to_owned(), now_ms);
             }
-            Obstacle::Daemon { .. } => self.ctx.metrics.failed("daemon"),
-            Obstacle::Wallet { .. } => self.ctx.metrics.failed("wallet"),
+            WaitReason::Daemon { .. } => self.ctx.metrics.failed("daemon"),
+            WaitReason::Wallet { .. } => self.ctx.metrics.failed("wallet"),
             _ => {}
         }
     }
 
     /// Proposes a command and, on success, clears the alarm for an earlier rejection.
-    async fn propose(&self, proposal: Proposal) -> Result<(), Obstacle> {
+    async fn propose(&self, proposal: Proposal) -> Result<(), WaitReason> {
         self.ctx.propose(proposal).await?;
-        self.alarms.clear(AlarmKind::CommandRefused);
+        self.alarms.clear(AlarmKind::CommandRejected);
         Ok(())
     }
 
     /// Returns a wallet that can sign. Its history is checked only on an output-based chain.
-    async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+    async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         if self.ctx.chain.has_outputs() {
             return self.trusted_wallet(topoheight).await;
         }
         let wallet = self.ctx.chain.ready_wallet(Some(topoheight)).await;
-        self.note_wallet(&wallet);
+        self.update_wallet_alarms(&wallet);
         wallet
     }
 
     /// Returns a pool wallet that is in sync with the daemon and agrees with the ledger.
-    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         let wallet = self.ctx.trusted_wallet(topoheight).await;
-        self.note_wallet(&wallet);
+        self.update_wallet_alarms(&wallet);
         wallet
     }
 
-    fn note_wallet(&self, wallet: &Result<PoolWallet, Obstacle>) {
+    fn update_wallet_alarms(&self, wallet: &Result<PoolWallet, WaitReason>) {
         match wallet {
-            Err(obstacle @ Obstacle::WalletAddress { .. }) => {
+            Err(reason @ WaitReason::WalletAddress { .. }) => {
                 let (kind, now_ms) = (AlarmKind::WalletAddress, self.ctx.now_ms());
-                self.alarms.raise(kind, obstacle.to_string(), now_ms);
+                self.alarms.raise(kind, reason.to_string(), now_ms);
             }
-            Err(Obstacle::WalletHistory(detail)) => {
+            Err(WaitReason::WalletHistory(detail)) => {
                 let (kind, now_ms) = (AlarmKind::WalletUnusable, self.ctx.now_ms());
                 self.alarms.scoped(0).raise(kind, detail.clone(), now_ms);
             }
@@ -280,26 +280,26 @@ impl PayoutDriver {
 
     /// Handles a slot that was irreversibly used by a transaction unknown to the ledger. After
     /// enough observations, pauses all payouts, because unexplained funds have left the wallet.
-    async fn slot_taken(
+    async fn handle_taken_slot(
         &mut self,
         snapshot: &LedgerSnapshot,
         taken: TakenSlot,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let slot = taken.slot;
         let seen = self.lane.taken.add(&slot);
-        let obstacle = match self.ctx.chain.has_outputs() {
-            true => Obstacle::UnknownSpend { seen },
-            false => Obstacle::SlotTaken { slot, seen },
+        let reason = match self.ctx.chain.has_outputs() {
+            true => WaitReason::UnknownSpend { seen },
+            false => WaitReason::SlotTaken { slot, seen },
         };
-        if seen < self.ctx.config.foreign_sightings {
-            return Err(obstacle);
+        if seen < self.ctx.config.foreign_observations {
+            return Err(reason);
         }
         let now_ms = self.ctx.now_ms();
         self.alarms.raise(taken.kind, taken.detail.clone(), now_ms);
         if snapshot.paused.is_some() {
-            return Err(obstacle);
+            return Err(reason);
         }
-        self.stop_payouts(PausePayouts {
+        self.pause_payouts(PausePayouts {
             paused: true,
             reason: taken.detail,
             unexplained_nonce: taken.unexplained_nonce,
@@ -310,7 +310,7 @@ impl PayoutDriver {
 
     /// Pauses payouts and records the cause in the ledger, so that a later leader does not pause
     /// again for a cause that an operator has accepted.
-    async fn stop_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, Obstacle> {
+    async fn pause_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, WaitReason> {
         let reason = pause.reason.clone();
         let (before, after) = (PayoutPoint::BeforePause, PayoutPoint::AfterPause);
         self.propose(Proposal {
@@ -330,7 +330,7 @@ impl PayoutDriver {
         payout: &Payout,
         term: u64,
         reason: String,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let body = Body::ReleasePayout(ReleasePayout {
             is_manual: false,
             payout_id: payout.id,
@@ -354,9 +354,9 @@ impl PayoutDriver {
         self.lane.retry = Some((at, reason));
     }
 
-    fn check_retry(&mut self) -> Result<(), Obstacle> {
+    fn check_retry(&mut self) -> Result<(), WaitReason> {
         match &self.lane.retry {
-            Some((at, reason)) if Instant::now() < *at => Err(Obstacle::Retrying(reason.clone())),
+            Some((at, reason)) if Instant::now() < *at => Err(WaitReason::Retrying(reason.clone())),
             _ => {
                 self.lane.retry = None;
                 Ok(())
@@ -367,7 +367,7 @@ impl PayoutDriver {
 
 /// Returns whether a rejection only means that another command, or an earlier attempt whose
 /// response was lost, was applied first.
-fn is_overtaken(rejection: &raftpool_ledger::Rejection) -> bool {
+fn is_lost_race(rejection: &raftpool_ledger::Rejection) -> bool {
     use raftpool_ledger::Rejection as R;
     matches!(
         rejection,

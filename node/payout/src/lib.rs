@@ -86,13 +86,13 @@ mod alarm;
 mod config;
 mod context;
 mod control_loop;
+mod crash_point;
 mod metrics;
-mod obstacle;
-mod point;
+mod observations;
 mod queries;
 mod service;
-mod sightings;
 mod status;
+mod wait_reason;
 
 #[doc(hidden)]
 pub mod testing;
@@ -100,13 +100,13 @@ pub mod testing;
 mod tests;
 
 pub use alarm::{Alarm, AlarmKind};
-pub use chain::slots::NonceFacts;
+pub use chain::slots::NonceInfo;
 pub use config::PayoutConfig;
+pub use crash_point::{PayoutPoint, StepHook, UnknownCrashPoint};
 pub use past_recipients::{PastPayments, PastRecipient};
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};
-pub use point::{PayoutPoint, StepHook, UnknownPoint};
 pub use queries::PayoutQueries;
 pub use reconciliation::{Reconciliation, Statements, UncertainTransfer};
-pub use service::{PayoutParts, PayoutService, StartError};
+pub use service::{PayoutDeps, PayoutService, StartError};
 pub use settler::Payment;
-pub use status::{BlockStep, Last, PayoutStep, ScanStep, ServiceStatus};
+pub use status::{BlockStep, PayoutStep, ScanStep, ServiceStatus, StepRecord};

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The wallet's payments before the pool's first payout.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -31,15 +31,15 @@ pub struct PastRecipient {
 }
 
 /// Reads the history of this node's own wallet; peers do not serve theirs.
-pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, Obstacle> {
+pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, WaitReason> {
     let first_payout =
         ctx.read(|view| view.stored_payout(view.wallet_history()?.first_payout_id))?;
-    let wallet = ctx.chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
-    let tip = ctx.chain.believed_tip().await?;
+    let wallet = ctx.chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
+    let tip = ctx.chain.trusted_tip().await?;
     let ready = crate::chain::PoolWallet::new(ctx.chain.clone(), wallet.clone());
     ready.check_ready(Some(tip.topoheight)).await?;
     let spends = wallet.spends(0).await;
-    let mut spends = spends.map_err(Obstacle::wallet("history"))?;
+    let mut spends = spends.map_err(WaitReason::wallet("history"))?;
     if let Some(first) = first_payout {
         spends.retain(|spend| match first.inputs.is_empty() {
             true => spend.nonce < first.nonce,

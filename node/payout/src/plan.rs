@@ -12,9 +12,9 @@
 mod batch;
 pub(crate) mod claims;
 pub(crate) mod fees;
+pub(crate) mod quarantine;
 pub(crate) mod search;
 pub(crate) mod simulation;
-pub(crate) mod suspicion;
 
 use std::mem::take;
 
@@ -22,21 +22,21 @@ use raftpool_coin::payout::{Input, InputRequest, Selection, WalletErrorKind};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
-use raftpool_ledger::settings::is_fee_borne_by_pool;
+use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::view::LedgerView;
 
 use crate::chain::PoolWallet;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
-use crate::plan::fees::{FeeLimits, FeeShares, fee_budget_atomic, share_fee};
+use crate::plan::fees::{FeeLimits, FeeSplit, fee_budget_atomic, split_fee};
+use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::{Probe, Search};
-use crate::plan::suspicion::Suspicion;
+use crate::wait_reason::WaitReason;
 
 /// The ledger's constraints on the next payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Rules {
+pub(crate) struct PlanLimits {
     pub(crate) threshold_atomic: u64,
     pub(crate) payees_max: usize,
     /// The remainder of today's limit, or `None` if unlimited.
@@ -48,8 +48,8 @@ pub(crate) struct Rules {
     pub(crate) currency: Currency,
 }
 
-impl Rules {
-    pub(crate) fn of(settings: &Settings, snapshot: &LedgerSnapshot, params: CoinParams) -> Self {
+impl PlanLimits {
+    pub(crate) fn new(settings: &Settings, snapshot: &LedgerSnapshot, params: CoinParams) -> Self {
         let limit = settings.payout_daily_limit_atomic;
         Self {
             threshold_atomic: settings.payout_threshold_atomic.max(1),
@@ -57,7 +57,7 @@ impl Rules {
             left_today_atomic: (limit > 0)
                 .then(|| limit.saturating_sub(snapshot.taken_today_atomic)),
             daily_limit_atomic: limit,
-            is_fee_borne_by_pool: is_fee_borne_by_pool(settings),
+            is_fee_borne_by_pool: pool_pays_network_fee(settings),
             pool_fees_atomic: snapshot.accounts.pool_fees_atomic(),
             currency: params.currency,
         }
@@ -66,7 +66,7 @@ impl Rules {
 
 /// A payout that could be reserved.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Planned {
+pub(crate) struct PayoutPlan {
     pub(crate) payees: Vec<Payee>,
     pub(crate) pool_fee_budget_atomic: u64,
     /// Empty on a chain with nonces.
@@ -82,49 +82,52 @@ type Candidates = Vec<(String, u64)>;
 /// planning are excluded as well.
 pub(crate) struct Planner<'a> {
     pub(crate) ctx: &'a Context,
-    pub(crate) suspicion: &'a mut Suspicion,
+    pub(crate) isolation: &'a mut PayeeIsolation,
 }
 
 impl Planner<'_> {
     /// Returns the payees of the next payout and the amount to debit from each. Fails if no balance
     /// is currently payable.
-    pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
-        let chosen = self.choose(rules, &Claims::default());
-        Ok(chosen.inspect_err(|_| self.suspicion.note_nothing_planned())?.0)
+    pub(crate) fn candidates(
+        &mut self,
+        limits: &PlanLimits,
+    ) -> Result<Vec<(String, u64)>, WaitReason> {
+        let chosen = self.choose(limits, &Claims::default());
+        Ok(chosen.inspect_err(|_| self.isolation.record_nothing_planned())?.0)
     }
 
     /// Returns the candidates, whether others were left out for lack of room, and whether one of
     /// those has a larger balance than a candidate.
     fn choose(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         claims: &Claims,
-    ) -> Result<(Candidates, bool, bool), Obstacle> {
-        let (mut found, is_searching) = match self.suspects(rules, claims)? {
+    ) -> Result<(Candidates, bool, bool), WaitReason> {
+        let (mut found, is_searching) = match self.suspects(limits, claims)? {
             Some(suspects) => (suspects, true),
-            None => (self.largest(rules, claims)?, false),
+            None => (self.largest(limits, claims)?, false),
         };
         let payable = found.len();
-        let has_skipped = batch::fill(&*self.ctx.chain.coin, &mut found, rules.payees_max);
+        let has_skipped = batch::fill(&*self.ctx.chain.coin, &mut found, limits.payees_max);
         let has_more = is_searching || found.len() < payable || !claims.payees.is_empty();
         if found.is_empty() {
-            return Err(Obstacle::NothingPayable);
+            return Err(WaitReason::NothingPayable);
         }
-        let Some(left_atomic) = rules.left_today_atomic else {
+        let Some(left_atomic) = limits.left_today_atomic else {
             return Ok((found, has_more, has_skipped));
         };
         let fitting = self.ctx.read(|view| {
-            fit_into_day(found, left_atomic, |address| {
-                let own_atomic = view.terms(address)?.threshold_atomic;
-                Ok(least_part(rules, own_atomic))
+            fit_within_limit(found, left_atomic, |address| {
+                let own_atomic = view.miner_settings(address)?.threshold_atomic;
+                Ok(min_partial_amount(limits, own_atomic))
             })
         })?;
         if fitting.is_empty() {
-            let limit_atomic = rules.daily_limit_atomic;
-            return Err(Obstacle::DailyLimit {
+            let limit_atomic = limits.daily_limit_atomic;
+            return Err(WaitReason::DailyLimit {
                 left_atomic,
                 limit_atomic,
-                currency: rules.currency,
+                currency: limits.currency,
             });
         }
         Ok((fitting, has_more, has_skipped))
@@ -133,15 +136,15 @@ impl Planner<'_> {
     /// Returns half of the payable suspects, or `None` if there are none.
     fn suspects(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         claims: &Claims,
-    ) -> Result<Option<Vec<(String, u64)>>, Obstacle> {
-        let mut suspects = self.suspicion.suspects();
+    ) -> Result<Option<Vec<(String, u64)>>, WaitReason> {
+        let mut suspects = self.isolation.suspects();
         suspects.retain(|address| !claims.payees.contains(address));
         if suspects.is_empty() {
             return Ok(None);
         }
-        let threshold = rules.threshold_atomic;
+        let threshold = limits.threshold_atomic;
         let mut found = self.ctx.read(|view| {
             let mut found = Vec::new();
             for address in suspects {
@@ -152,28 +155,32 @@ impl Planner<'_> {
             Ok(found)
         })?;
         if found.is_empty() {
-            self.suspicion.drop_suspects();
+            self.isolation.drop_suspects();
             return Ok(None);
         }
         found.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
-        found.truncate(found.len().div_ceil(2).min(rules.payees_max));
+        found.truncate(found.len().div_ceil(2).min(limits.payees_max));
         Ok(Some(found))
     }
 
     /// Returns the largest payable balances, including more than fit into a payout if there are
     /// that many.
-    fn largest(&mut self, rules: &Rules, claims: &Claims) -> Result<Vec<(String, u64)>, Obstacle> {
-        let left_out = self.suspicion.excluded().len();
-        let mut limit = rules.payees_max + left_out + claims.payees.len() + batch::SKIPPED_MAX;
+    fn largest(
+        &mut self,
+        limits: &PlanLimits,
+        claims: &Claims,
+    ) -> Result<Vec<(String, u64)>, WaitReason> {
+        let excluded = self.isolation.excluded().len();
+        let mut limit = limits.payees_max + excluded + claims.payees.len() + batch::SKIPPED_MAX;
         loop {
             let disabled = &self.ctx.config.disabled_gateways;
             let mut found = self
                 .ctx
-                .read(|view| view.payable_without(disabled, rules.threshold_atomic, limit))?;
+                .read(|view| view.payable_without(disabled, limits.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
-            found.retain(|(address, _)| self.suspicion.admit(&self.ctx.chain, address));
+            found.retain(|(address, _)| self.isolation.admit(&self.ctx.chain, address));
             found.retain(|(address, _)| !claims.payees.contains(address));
-            if is_complete || found.len() > rules.payees_max {
+            if is_complete || found.len() > limits.payees_max {
                 return Ok(found);
             }
             // Any number of addresses may be unpayable, and they must not hide other balances.
@@ -189,21 +196,21 @@ impl Planner<'_> {
     /// every payee or for the pool when it pays the fee.
     pub(crate) async fn plan(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         attempts: &[Claims],
-    ) -> Result<Planned, Obstacle> {
-        let mut planned = Err(Obstacle::NothingPayable);
+    ) -> Result<PayoutPlan, WaitReason> {
+        let mut planned = Err(WaitReason::NothingPayable);
         for claims in attempts {
-            planned = self.plan_affordable(rules, wallet, claims).await;
-            if !matches!(planned, Err(Obstacle::FundsLocked | Obstacle::NothingPayable)) {
+            planned = self.plan_affordable(limits, wallet, claims).await;
+            if !matches!(planned, Err(WaitReason::FundsLocked | WaitReason::NothingPayable)) {
                 break;
             }
         }
         match &planned {
-            Ok(_) => self.suspicion.has_cancelled_payees = false,
-            Err(Obstacle::FundsLocked) => {}
-            Err(obstacle) if obstacle.is_rest() => self.suspicion.note_nothing_planned(),
+            Ok(_) => self.isolation.has_cancelled_payees = false,
+            Err(WaitReason::FundsLocked) => {}
+            Err(reason) if reason.is_idle() => self.isolation.record_nothing_planned(),
             Err(_) => {}
         }
         planned
@@ -213,24 +220,24 @@ impl Planner<'_> {
     /// whole fee, since smaller balances may still be able to share one (guarantee P9).
     async fn plan_affordable(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         claims: &Claims,
-    ) -> Result<Planned, Obstacle> {
-        let mut planned = self.plan_within(rules, wallet, claims).await;
-        let may_share = rules.payees_max > 1 && self.suspicion.suspects().is_empty();
+    ) -> Result<PayoutPlan, WaitReason> {
+        let mut planned = self.plan_within(limits, wallet, claims).await;
+        let may_share = limits.payees_max > 1 && self.isolation.suspects().is_empty();
         let mut rest = claims.clone();
         for _ in 0..batch::SKIPPED_MAX {
-            if !may_share || !matches!(planned, Err(Obstacle::FeesTooHigh { .. })) {
+            if !may_share || !matches!(planned, Err(WaitReason::FeesTooHigh { .. })) {
                 break;
             }
-            let (candidates, ..) = self.choose(rules, &rest)?;
+            let (candidates, ..) = self.choose(limits, &rest)?;
             let [(address, _)] = &candidates[..] else {
                 break;
             };
             rest.payees.insert(address.clone());
-            match self.plan_within(rules, wallet, &rest).await {
-                Err(Obstacle::NothingPayable) => break,
+            match self.plan_within(limits, wallet, &rest).await {
+                Err(WaitReason::NothingPayable) => break,
                 result => planned = result,
             }
         }
@@ -239,16 +246,16 @@ impl Planner<'_> {
 
     async fn plan_within(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         claims: &Claims,
-    ) -> Result<Planned, Obstacle> {
-        let (mut candidates, mut has_more, has_skipped) = self.choose(rules, claims)?;
+    ) -> Result<PayoutPlan, WaitReason> {
+        let (mut candidates, mut has_more, has_skipped) = self.choose(limits, claims)?;
         let mut inputs = Vec::new();
         // Each iteration has either more inputs, which raise the fee, or a smaller total.
         loop {
             let chosen = candidates.len();
-            let planned = self.price(rules, wallet, &mut candidates, &inputs).await?;
+            let planned = self.price(limits, wallet, &mut candidates, &inputs).await?;
             if !self.ctx.chain.has_outputs() {
                 return Ok(planned);
             }
@@ -262,17 +269,20 @@ impl Planner<'_> {
             match wallet.select_inputs(request).await? {
                 Selection::Inputs(more) if more.len() > inputs.len() => inputs = more,
                 Selection::Inputs(inputs) => {
-                    return Ok(Planned { inputs, continues_round: has_more, ..planned });
+                    return Ok(PayoutPlan { inputs, continues_round: has_more, ..planned });
                 }
                 Selection::Short { spendable_atomic } => {
                     let left_atomic = spendable_atomic.saturating_sub(budget_atomic);
                     candidates = self.ctx.read(|view| {
-                        fit_into_day(candidates, left_atomic, |address| {
-                            Ok(view.terms(address)?.threshold_atomic.max(rules.threshold_atomic))
+                        fit_within_limit(candidates, left_atomic, |address| {
+                            Ok(view
+                                .miner_settings(address)?
+                                .threshold_atomic
+                                .max(limits.threshold_atomic))
                         })
                     })?;
                     if candidates.is_empty() || spendable_atomic >= amount_atomic {
-                        return Err(Obstacle::FundsLocked);
+                        return Err(WaitReason::FundsLocked);
                     }
                     has_more = true;
                 }
@@ -283,29 +293,29 @@ impl Planner<'_> {
     /// Splits the fee, and removes the candidates that cannot afford their share.
     async fn price(
         &mut self,
-        rules: &Rules,
+        plan_limits: &PlanLimits,
         wallet: &PoolWallet,
         candidates: &mut Vec<(String, u64)>,
         inputs: &[Input],
-    ) -> Result<Planned, Obstacle> {
+    ) -> Result<PayoutPlan, WaitReason> {
         let limits = FeeLimits {
             headroom_percent: self.ctx.config.fee_headroom_percent,
             share_max_percent: self.ctx.config.fee_share_max_percent,
             budget_percent: self.ctx.config.fee_budget_percent,
-            available_atomic: match rules.is_fee_borne_by_pool {
-                true => rules.pool_fees_atomic,
+            available_atomic: match plan_limits.is_fee_borne_by_pool {
+                true => plan_limits.pool_fees_atomic,
                 false => u128::MAX,
             },
         };
         let mut fee_atomic = 0;
         while !candidates.is_empty() {
             fee_atomic = self.estimate(wallet, candidates, inputs).await?;
-            match share_fee(candidates, fee_atomic, limits) {
-                FeeShares::Pay(payees) => return bear(rules, payees),
-                FeeShares::Fewer(keep) => candidates.truncate(keep),
+            match split_fee(candidates, fee_atomic, limits) {
+                FeeSplit::Pay(payees) => return assign_fee(plan_limits, payees),
+                FeeSplit::Fewer(keep) => candidates.truncate(keep),
             }
         }
-        Err(Obstacle::FeesTooHigh { fee_atomic, currency: rules.currency })
+        Err(WaitReason::FeesTooHigh { fee_atomic, currency: plan_limits.currency })
     }
 
     /// Returns the wallet's fee estimate. After repeated failures, probes the candidates so that
@@ -315,23 +325,23 @@ impl Planner<'_> {
         wallet: &PoolWallet,
         candidates: &[(String, u64)],
         inputs: &[Input],
-    ) -> Result<u64, Obstacle> {
-        let failed = Obstacle::wallet("estimate fee");
-        if let Some(error) = self.suspicion.estimates.due() {
+    ) -> Result<u64, WaitReason> {
+        let failed = WaitReason::wallet("estimate fee");
+        if let Some(error) = self.isolation.estimates.due() {
             let probe = Probe { ctx: self.ctx, wallet, payout: None };
-            let mut search = take(&mut self.suspicion.estimates);
-            let finding = search.run(probe, candidates, self.suspicion).await?;
+            let mut search = take(&mut self.isolation.estimates);
+            let finding = search.run(probe, candidates, self.isolation).await?;
             tracing::info!(?finding, "probed the payees");
-            self.suspicion.estimates = search;
+            self.isolation.estimates = search;
             return Err(failed(error));
         }
         let estimate = wallet.estimate(candidates, inputs).await;
-        let search = &mut self.suspicion.estimates;
+        let search = &mut self.isolation.estimates;
         match &estimate {
             Ok(_) => *search = Search::default(),
             Err(error) if error.kind == WalletErrorKind::Unreachable => {}
             Err(error) => {
-                search.note_failure(error, self.ctx.config.builds_max);
+                search.record_failure(error, self.ctx.config.builds_max);
             }
         }
         estimate.map_err(failed)
@@ -344,32 +354,32 @@ fn payable_balance(
     address: &str,
     threshold_atomic: u64,
 ) -> Result<Option<u64>, StateError> {
-    let terms = view.terms(address)?;
+    let terms = view.miner_settings(address)?;
     let miner = view.miner(address)?;
     let balance = miner.map_or(0, |miner| miner.balance_atomic);
-    let least = terms.threshold_atomic.max(threshold_atomic);
-    Ok((terms.hold.is_none() && balance >= least).then_some(balance))
+    let minimum = terms.threshold_atomic.max(threshold_atomic);
+    Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
 }
 
 /// Returns the minimum partial payment: the miner's threshold capped at the daily limit, and at
 /// least the pool's threshold.
-fn least_part(rules: &Rules, own_atomic: u64) -> u64 {
-    let reachable_atomic = own_atomic.min(rules.daily_limit_atomic);
-    reachable_atomic.max(rules.threshold_atomic)
+fn min_partial_amount(limits: &PlanLimits, own_atomic: u64) -> u64 {
+    let reachable_atomic = own_atomic.min(limits.daily_limit_atomic);
+    reachable_atomic.max(limits.threshold_atomic)
 }
 
 /// Takes candidates in order while `left_atomic` lasts. One that does not fit is paid in part if
 /// the part reaches its minimum.
-fn fit_into_day(
+fn fit_within_limit(
     candidates: Vec<(String, u64)>,
     mut left_atomic: u64,
-    least_part: impl Fn(&str) -> Result<u64, StateError>,
+    min_partial_amount: impl Fn(&str) -> Result<u64, StateError>,
 ) -> Result<Vec<(String, u64)>, StateError> {
     let mut fitting = Vec::new();
     for (address, balance_atomic) in candidates {
         let amount_atomic = balance_atomic.min(left_atomic);
         let is_whole = amount_atomic == balance_atomic;
-        if is_whole || amount_atomic >= least_part(&address)? {
+        if is_whole || amount_atomic >= min_partial_amount(&address)? {
             left_atomic -= amount_atomic;
             fitting.push((address, amount_atomic));
         }
@@ -379,22 +389,22 @@ fn fit_into_day(
 
 /// Charges the fee to the pool if so configured. If the pool cannot cover it, this fails instead of
 /// charging the payees, who were promised their whole balance.
-fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
-    if !rules.is_fee_borne_by_pool {
-        return Ok(Planned { payees, ..Planned::default() });
+fn assign_fee(limits: &PlanLimits, mut payees: Vec<Payee>) -> Result<PayoutPlan, WaitReason> {
+    if !limits.is_fee_borne_by_pool {
+        return Ok(PayoutPlan { payees, ..PayoutPlan::default() });
     }
     let budget_atomic = fee_budget_atomic(&payees);
-    if u128::from(budget_atomic) > rules.pool_fees_atomic {
-        return Err(Obstacle::PoolFeesTooLow {
+    if u128::from(budget_atomic) > limits.pool_fees_atomic {
+        return Err(WaitReason::PoolFeesTooLow {
             budget_atomic,
-            pool_fees_atomic: rules.pool_fees_atomic,
-            currency: rules.currency,
+            pool_fees_atomic: limits.pool_fees_atomic,
+            currency: limits.currency,
         });
     }
     for payee in &mut payees {
         payee.transfer_atomic = payee.debit_atomic;
     }
-    Ok(Planned { payees, pool_fee_budget_atomic: budget_atomic, ..Planned::default() })
+    Ok(PayoutPlan { payees, pool_fee_budget_atomic: budget_atomic, ..PayoutPlan::default() })
 }
 
 #[cfg(test)]
@@ -411,9 +421,9 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_into_the_day_is_paid_in_part_or_waits() {
+    fn balance_over_daily_limit_is_paid_partially_or_waits() {
         let fit = |left| {
-            let fitting = fit_into_day(candidates(&[900, 500, 300]), left, |_| Ok(100));
+            let fitting = fit_within_limit(candidates(&[900, 500, 300]), left, |_| Ok(100));
             amounts(fitting.unwrap())
         };
         assert_eq!(fit(1_700), [900, 500, 300]);
@@ -424,8 +434,8 @@ mod tests {
     }
 
     #[test]
-    fn a_part_reaches_the_threshold_of_the_miner_as_far_as_a_day_does() {
-        let rules = Rules {
+    fn partial_minimum_is_miner_threshold_capped_by_daily_limit() {
+        let limits = PlanLimits {
             threshold_atomic: 100,
             payees_max: 1,
             left_today_atomic: Some(1),
@@ -434,14 +444,14 @@ mod tests {
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic: 0,
         };
-        let least = [0, 99, 500, 1_001].map(|own| least_part(&rules, own));
-        assert_eq!(least, [100, 100, 500, 1_000]);
+        let minimum = [0, 99, 500, 1_001].map(|own| min_partial_amount(&limits, own));
+        assert_eq!(minimum, [100, 100, 500, 1_000]);
     }
 
     #[test]
-    fn the_pool_bears_the_fee_only_when_it_can() {
+    fn pool_pays_fee_only_if_its_balance_covers_it() {
         let payees = vec![Payee { address: "a".into(), debit_atomic: 500, transfer_atomic: 460 }];
-        let rules = |pool_fees_atomic| Rules {
+        let limits = |pool_fees_atomic| PlanLimits {
             threshold_atomic: 1,
             payees_max: 1,
             left_today_atomic: None,
@@ -450,10 +460,10 @@ mod tests {
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic,
         };
-        let planned = bear(&rules(40), payees.clone()).unwrap();
+        let planned = assign_fee(&limits(40), payees.clone()).unwrap();
         assert_eq!(planned.pool_fee_budget_atomic, 40);
         assert_eq!(planned.payees[0].transfer_atomic, 500);
-        let too_low = bear(&rules(39), payees).unwrap_err();
-        assert!(matches!(too_low, Obstacle::PoolFeesTooLow { budget_atomic: 40, .. }));
+        let too_low = assign_fee(&limits(39), payees).unwrap_err();
+        assert!(matches!(too_low, WaitReason::PoolFeesTooLow { budget_atomic: 40, .. }));
     }
 }

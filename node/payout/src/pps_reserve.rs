@@ -14,7 +14,12 @@ const STOPPED: &str = "the PPS and FPPS reserve is exhausted and PPLNS is not of
     and FPPS shares are rejected: add funds to the reserve, or offer PPLNS";
 
 /// Raises or clears the reserve alarms according to the current level.
-pub(crate) fn show(alarms: &Alarms, settings: &Settings, reserve: Option<Reserve>, now_ms: u64) {
+pub(crate) fn update_alarms(
+    alarms: &Alarms,
+    settings: &Settings,
+    reserve: Option<Reserve>,
+    now_ms: u64,
+) {
     let is_offered = settings.pps_offered || settings.fpps_offered;
     let level = reserve.filter(|_| is_offered).map(|reserve| reserve.level);
     let (kind, detail) = match level {

@@ -17,7 +17,7 @@ use raftpool_ledger::view::LedgerView;
 
 use crate::chain::slots::Nonces;
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 pub use payees::{Statements, UncertainTransfer};
 
@@ -35,9 +35,9 @@ pub struct Reconciliation {
     pub payee_problems: Vec<String>,
     /// Descriptions of transactions that used a nonce without making a payment, and so need no
     /// record.
-    pub unbooked: Vec<String>,
+    pub non_payments: Vec<String>,
     /// The first nonce that the ledger does not record as used.
-    pub books_nonce: u64,
+    pub ledger_nonce: u64,
     /// The account's next nonce at the stable topoheight.
     pub stable_nonce: u64,
     /// The account's next nonce at the chain tip.
@@ -52,7 +52,7 @@ pub struct Reconciliation {
 }
 
 /// The ledger state needed for reconciliation.
-struct Known {
+struct LedgerState {
     /// The first nonce not recorded as used, or `None` before the first payout.
     next: Option<u64>,
     owed_atomic: u128,
@@ -60,26 +60,26 @@ struct Known {
     waiting: Vec<u64>,
 }
 
-fn read_known(view: &LedgerView<'_>) -> Result<Known, StateError> {
+fn read_ledger_state(view: &LedgerView<'_>) -> Result<LedgerState, StateError> {
     let open = view.open_payout()?.map(|payout| payout.nonce);
     let floor = view.payout_nonce_floor()?;
     let blocks = view.blocks_maturing()?.into_iter();
     let blocks = blocks.chain(view.blocks_undistributed()?);
-    Ok(Known {
+    Ok(LedgerState {
         next: open.or((floor > 0).then_some(floor)),
         owed_atomic: view.accounts()?.owed_atomic(),
         waiting: blocks.map(|block| block.height).collect(),
     })
 }
 
-pub(crate) async fn find(
+pub(crate) async fn reconcile(
     ctx: &Context,
     statements: &Statements,
-) -> Result<Reconciliation, Obstacle> {
+) -> Result<Reconciliation, WaitReason> {
     ctx.linearize().await?;
-    let known = ctx.read(read_known)?;
+    let ledger = ctx.read(read_ledger_state)?;
     let chain = &ctx.chain;
-    let from = match (known.next, chain.has_outputs()) {
+    let from = match (ledger.next, chain.has_outputs()) {
         (Some(next), false) => next,
         (None, false) => crate::wallet_start::find(ctx).await?.nonce,
         (_, true) => crate::wallet_start::find(ctx).await?.topoheight,
@@ -90,12 +90,12 @@ pub(crate) async fn find(
     };
     // Read after the nonces, so that every execution they reflect is below this tip or unstable.
     let info = chain.daemons.info().await;
-    let tip = info.map_err(Obstacle::daemon("info"))?.tip;
-    let wallet = chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
-    let found = wallet.address().await.map_err(Obstacle::wallet("address"))?;
+    let tip = info.map_err(WaitReason::daemon("info"))?.tip;
+    let wallet = chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
+    let found = wallet.address().await.map_err(WaitReason::wallet("address"))?;
     if found != chain.pool() {
         let wanted = chain.pool().to_owned();
-        return Err(Obstacle::WalletAddress { found, wanted });
+        return Err(WaitReason::WalletAddress { found, wanted });
     }
     // Read before the history, so that a transaction executed in between appears in both rather
     // than in neither.
@@ -103,26 +103,26 @@ pub(crate) async fn find(
         true => wallet.pending_inputs().await,
         false => Ok(Vec::new()),
     };
-    let pending = pending.map_err(Obstacle::wallet("pending outputs"))?;
+    let pending = pending.map_err(WaitReason::wallet("pending outputs"))?;
     let history = wallet.spends(from).await;
-    let history = history.map_err(Obstacle::wallet("history"))?;
+    let history = history.map_err(WaitReason::wallet("history"))?;
     let balance = wallet.balance_atomic().await;
-    let wallet_atomic = balance.map_err(Obstacle::wallet("balance"))?;
-    let mut finding = Reconciliation {
+    let wallet_atomic = balance.map_err(WaitReason::wallet("balance"))?;
+    let mut report = Reconciliation {
         problems: wallet_problems(ctx, wallet.as_ref(), &tip).await?,
         spends: Vec::new(),
         uncertain: Vec::new(),
         payee_problems: Vec::new(),
-        unbooked: Vec::new(),
-        books_nonce: next,
+        non_payments: Vec::new(),
+        ledger_nonce: next,
         stable_nonce: stable,
         top_nonce: top,
         stable_height: tip.stable_height,
         stable_topoheight: tip.stable_topoheight,
         wallet_atomic,
-        owed_atomic: known.owed_atomic,
+        owed_atomic: ledger.owed_atomic,
     };
-    finding.name_what_waits(&known);
+    report.report_pending_state(&ledger);
     // On an output-based chain only the sending wallet knows the payees, and the result must not
     // depend on which wallet is read.
     let transfers = history
@@ -131,11 +131,11 @@ pub(crate) async fn find(
         .map(|it| (it.hash.to_vec(), it.transfers.clone()));
     let transfers = transfers.collect();
     match chain.has_outputs() {
-        true => finding.explain_outputs(ctx, from, &pending, history).await?,
-        false => finding.explain(ctx, &tip, history).await?,
+        true => report.match_outputs(ctx, from, &pending, history).await?,
+        false => report.match_nonces(ctx, &tip, history).await?,
     }
-    ctx.read(|view| finding.assign_payees(view, &*chain.coin, &transfers, statements))?;
-    Ok(finding)
+    ctx.read(|view| report.assign_payees(view, &*chain.coin, &transfers, statements))?;
+    Ok(report)
 }
 
 /// Checks that the wallet is online, synced and consistent with the ledger. Otherwise its balance
@@ -144,18 +144,18 @@ async fn wallet_problems(
     ctx: &Context,
     wallet: &dyn Wallet,
     tip: &Tip,
-) -> Result<Vec<String>, Obstacle> {
+) -> Result<Vec<String>, WaitReason> {
     let is_online = wallet.is_online().await;
-    if !is_online.map_err(Obstacle::wallet("is online"))? {
-        return Ok(vec![Obstacle::WalletOffline.to_string()]);
+    if !is_online.map_err(WaitReason::wallet("is online"))? {
+        return Ok(vec![WaitReason::WalletOffline.to_string()]);
     }
     let seen = wallet.topoheight().await;
-    let seen = seen.map_err(Obstacle::wallet("topoheight"))?;
+    let seen = seen.map_err(WaitReason::wallet("topoheight"))?;
     if seen.abs_diff(tip.topoheight) <= ctx.config.wallet_lag_max {
         let problem = crate::wallet_trust::check(ctx, wallet).await.err();
         return Ok(Vec::from_iter(problem.map(|it| it.to_string())));
     }
-    let behind = Obstacle::WalletBehind {
+    let behind = WaitReason::WalletBehind {
         position: ctx.chain.coin.position_name(),
         wallet: seen,
         daemon: tip.topoheight,
@@ -164,9 +164,9 @@ async fn wallet_problems(
 }
 
 impl Reconciliation {
-    fn name_what_waits(&mut self, known: &Known) {
+    fn report_pending_state(&mut self, ledger: &LedgerState) {
         let stable_height = self.stable_height;
-        let waiting = known.waiting.iter().filter(|height| **height <= stable_height);
+        let waiting = ledger.waiting.iter().filter(|height| **height <= stable_height);
         let waiting = waiting.count();
         if waiting > 0 {
             self.problems.push(format!(
@@ -181,27 +181,27 @@ impl Reconciliation {
                 self.top_nonce, self.stable_nonce
             ));
         }
-        if self.stable_nonce.max(self.top_nonce) < self.books_nonce {
+        if self.stable_nonce.max(self.top_nonce) < self.ledger_nonce {
             self.problems.push(format!(
                 "the chain's next nonce is {}, but the ledger has used all nonces below {}: the \
                  daemon is behind or on a different chain",
-                self.stable_nonce, self.books_nonce
+                self.stable_nonce, self.ledger_nonce
             ));
         }
     }
 
     /// Finds a transaction for every nonce that is used on the chain but not in the ledger.
-    async fn explain(
+    async fn match_nonces(
         &mut self,
         ctx: &Context,
         tip: &Tip,
         history: Vec<WalletSpend>,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         let mut by_nonce: BTreeMap<u64, WalletSpend> = BTreeMap::new();
         for spend in history {
             by_nonce.insert(spend.nonce, spend);
         }
-        for nonce in self.books_nonce..self.stable_nonce {
+        for nonce in self.ledger_nonce..self.stable_nonce {
             let Some(spend) = by_nonce.remove(&nonce) else {
                 self.problems.push(format!(
                     "nonce {nonce} was used, but the wallet's history has no matching transaction: \
@@ -212,7 +212,7 @@ impl Reconciliation {
             if spend.transfers.iter().all(|to| to.amount_atomic == 0) {
                 let what = spend.other_use.as_deref();
                 let nothing = format!("no {} transfer", ctx.chain.currency.symbol());
-                self.unbooked.push(format!(
+                self.non_payments.push(format!(
                     "nonce {nonce} was used by {} ({}), which made no payment: there is nothing to \
                      record, but payouts will pause once for this nonce and must be resumed",
                     hex::encode(spend.hash),
@@ -221,7 +221,7 @@ impl Reconciliation {
                 continue;
             }
             let execution = ctx.chain.execution(spend.hash).await?;
-            let owner = ctx.read(|view| payees::owner(view, &spend.hash))?;
+            let owner = ctx.read(|view| payees::owning_payout(view, &spend.hash))?;
             let is_final = |at: u64| at <= tip.stable_topoheight;
             match execution.filter(|execution| is_final(execution.topoheight)) {
                 Some(execution) => self.spends.push(ExecutedSpend {

@@ -23,11 +23,11 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
-use crate::obstacle::Obstacle;
-use crate::scanner::reading::{Stretch, Unreadable};
-use crate::scanner::sums::Sums;
-use crate::sightings::Sightings;
+use crate::observations::ObservationCounter;
+use crate::scanner::reading::{BlockRange, RangeError};
+use crate::scanner::sums::RangeTotals;
 use crate::status::ScanStep;
+use crate::wait_reason::WaitReason;
 use crate::wallet_start;
 
 /// The control loop that reads the network's stable blocks.
@@ -35,11 +35,11 @@ pub struct Scanner {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
     /// Ranges that the daemons could not provide, keyed by first topoheight.
-    unreadable: Sightings<u64>,
+    unreadable: ObservationCounter<u64>,
     /// The end of the newest sample at the time the orphaned blocks were last checked.
-    looked_at: Option<u64>,
+    orphans_checked_at: Option<u64>,
     /// The last topoheight scanned beyond the newest sample.
-    ahead: Option<u64>,
+    scanned_ahead: Option<u64>,
     /// The tip at which the record of the wallet's history was last refreshed.
     refreshed_at: Option<u64>,
 }
@@ -53,56 +53,63 @@ impl ControlLoop for Scanner {
     async fn step(&mut self) -> ScanStep {
         if self.ctx.leading_term().is_none() {
             self.unreadable.clear();
-            (self.looked_at, self.ahead) = (None, None);
-            *self.ctx.looked_up_to.lock() = None;
+            (self.orphans_checked_at, self.scanned_ahead) = (None, None);
+            *self.ctx.scanned_up_to.lock() = None;
             self.alarms.clear_all();
             return ScanStep::NotLeading;
         }
         match self.advance().await {
             Ok(step) => step,
-            Err(obstacle) => ScanStep::Waiting(obstacle.to_string()),
+            Err(reason) => ScanStep::Waiting(reason.to_string()),
         }
     }
 }
 
 impl Scanner {
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        let unreadable = Sightings::new(ctx.config.sighting_gap);
-        Self { ctx, alarms, unreadable, looked_at: None, ahead: None, refreshed_at: None }
+        let unreadable = ObservationCounter::new(ctx.config.observation_gap);
+        Self {
+            ctx,
+            alarms,
+            unreadable,
+            orphans_checked_at: None,
+            scanned_ahead: None,
+            refreshed_at: None,
+        }
     }
 
-    async fn advance(&mut self) -> Result<ScanStep, Obstacle> {
+    async fn advance(&mut self) -> Result<ScanStep, WaitReason> {
         let (settings, fees, strays, reserve) = self.ctx.read(|view| {
             let (settings, fees) = (view.settings()?, view.network_fees()?);
             Ok((settings, fees, view.stray_counts()?, view.reserve()?))
         })?;
-        self.show_strays(strays.unacknowledged);
-        let settings = settings.ok_or(Obstacle::NoSettings)?;
-        crate::pps_reserve::show(&self.alarms, &settings, reserve, self.ctx.now_ms());
+        self.update_stray_alarm(strays.unacknowledged);
+        let settings = settings.ok_or(WaitReason::NoSettings)?;
+        crate::pps_reserve::update_alarms(&self.alarms, &settings, reserve, self.ctx.now_ms());
         self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
         self.refresh_wallet_history(&before).await;
-        if let Some(step) = self.look_at_orphaned(&before, fees).await? {
+        if let Some(step) = self.recheck_orphaned(&before, fees).await? {
             return Ok(step);
         }
         let topoheight = fees.map(|fees| fees.last_topoheight);
-        let stretch = self.next_stretch(fees, &before);
-        if stretch.last > before.stable_topoheight {
-            return self.look_ahead(topoheight, stretch.first, &before).await;
+        let range = self.next_range(fees, &before);
+        if range.last > before.stable_topoheight {
+            return self.scan_ahead(topoheight, range.first, &before).await;
         }
-        let (stretch, blocks) = match self.read_stretch(stretch, &before).await? {
+        let (range, blocks) = match self.read_range(range, &before).await? {
             Some(read) => read,
             None => return Ok(ScanStep::UpToDate { topoheight }),
         };
-        let after = self.check_still_stable(stretch).await?;
-        let sums = self.sum_up(&blocks, &after)?;
-        self.compare(stretch, &blocks).await?;
-        for paid in self.paid_to_the_pool(&blocks) {
-            if let Some(step) = self.take_up(&paid).await? {
+        let after = self.check_still_stable(range).await?;
+        let sums = self.sum_blocks(&blocks, &after)?;
+        self.cross_check(range, &blocks).await?;
+        for paid in self.pool_blocks(&blocks) {
+            if let Some(step) = self.handle_pool_block(&paid).await? {
                 return Ok(step);
             }
         }
-        self.publish(stretch, &sums).await
+        self.publish(range, &sums).await
     }
 
     /// Records the wallet's start long before a payout needs it, so that early backups include it.
@@ -119,174 +126,179 @@ impl Scanner {
     }
 
     /// Returns the next range, which may not be stable yet.
-    fn next_stretch(&self, fees: Option<NetworkFees>, tip: &Tip) -> Stretch {
+    fn next_range(&self, fees: Option<NetworkFees>, tip: &Tip) -> BlockRange {
         let first = match fees {
             Some(fees) => fees.last_topoheight.saturating_add(1),
             None => tip
                 .stable_topoheight
                 .saturating_sub(self.ctx.chain.coin.params().network_blocks_kept - 1),
         };
-        Stretch::new(first, self.ctx.config.sample_blocks, fees.is_none())
+        BlockRange::new(first, self.ctx.config.sample_blocks, fees.is_none())
     }
 
     /// Scans stable blocks that do not fill a sample yet for pool blocks, each once. After a
     /// restore, this finds missing blocks without waiting for the next sample.
-    async fn look_ahead(
+    async fn scan_ahead(
         &mut self,
         sampled: Option<u64>,
         first: u64,
         tip: &Tip,
-    ) -> Result<ScanStep, Obstacle> {
+    ) -> Result<ScanStep, WaitReason> {
         let stable = tip.stable_topoheight;
-        let first = first.max(self.ahead.map_or(0, |ahead| ahead.saturating_add(1)));
+        let first = first
+            .max(self.scanned_ahead.map_or(0, |scanned_ahead| scanned_ahead.saturating_add(1)));
         if first <= stable {
-            let stretch = Stretch::new(first, stable - first + 1, false);
-            let blocks = match reading::read(&*self.ctx.chain.daemons, stretch, tip).await {
+            let range = BlockRange::new(first, stable - first + 1, false);
+            let blocks = match reading::read(&*self.ctx.chain.daemons, range, tip).await {
                 Ok(blocks) => blocks,
-                Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
+                Err(RangeError::Failed(reason)) => return Err(reason),
                 // The next sample waits for these blocks and reports the problem.
-                Err(Unreadable::Pruned(_)) => {
+                Err(RangeError::Pruned(_)) => {
                     return Ok(ScanStep::UpToDate { topoheight: sampled });
                 }
             };
-            self.check_still_stable(stretch).await?;
-            let paid = self.paid_to_the_pool(&blocks);
+            self.check_still_stable(range).await?;
+            let paid = self.pool_blocks(&blocks);
             if !paid.is_empty() {
-                self.compare(stretch, &blocks).await?;
+                self.cross_check(range, &blocks).await?;
             }
             for paid in paid {
-                if let Some(step) = self.take_up(&paid).await? {
+                if let Some(step) = self.handle_pool_block(&paid).await? {
                     return Ok(step);
                 }
             }
-            self.ahead = Some(stable);
+            self.scanned_ahead = Some(stable);
         }
-        let topoheight = sampled.max(self.ahead);
-        *self.ctx.looked_up_to.lock() = topoheight;
+        let topoheight = sampled.max(self.scanned_ahead);
+        *self.ctx.scanned_up_to.lock() = topoheight;
         Ok(ScanStep::UpToDate { topoheight })
     }
 
     /// Rereads the tip after a range was read, and checks that the range is still stable.
-    async fn check_still_stable(&self, stretch: Stretch) -> Result<Tip, Obstacle> {
+    async fn check_still_stable(&self, range: BlockRange) -> Result<Tip, WaitReason> {
         let after = self.ctx.synced_tip(&self.alarms).await?;
-        if after.stable_topoheight < stretch.last {
-            let (last, stable) = (stretch.last, after.stable_topoheight);
+        if after.stable_topoheight < range.last {
+            let (last, stable) = (range.last, after.stable_topoheight);
             let position = self.ctx.chain.coin.position_name();
             let detail =
                 format!("{position} {last} was stable, but the stable {position} is now {stable}");
-            return Err(Obstacle::Inconsistent(detail));
+            return Err(WaitReason::Inconsistent(detail));
         }
         Ok(after)
     }
 
     /// Reads the blocks of `range`, or of the first range that the daemons have not pruned. Returns
     /// `None` if that range is not stable yet.
-    async fn read_stretch(
+    async fn read_range(
         &mut self,
-        stretch: Stretch,
+        range: BlockRange,
         tip: &Tip,
-    ) -> Result<Option<(Stretch, Vec<ChainBlock>)>, Obstacle> {
-        let pruned = match reading::read(&*self.ctx.chain.daemons, stretch, tip).await {
+    ) -> Result<Option<(BlockRange, Vec<ChainBlock>)>, WaitReason> {
+        let pruned = match reading::read(&*self.ctx.chain.daemons, range, tip).await {
             Ok(blocks) => {
                 self.unreadable.clear();
                 self.alarms.clear(AlarmKind::HistoryPruned);
-                return Ok(Some((stretch, blocks)));
+                return Ok(Some((range, blocks)));
             }
-            Err(Unreadable::Failed(obstacle)) => return Err(obstacle),
-            Err(Unreadable::Pruned(pruned)) => pruned,
+            Err(RangeError::Failed(reason)) => return Err(reason),
+            Err(RangeError::Pruned(pruned)) => pruned,
         };
         // Skipping is permanent, and an unpruned daemon may be only briefly unreachable.
-        let sightings = self.unreadable.add(&stretch.first);
-        let detail = format!("blocks from topoheight {} onwards are unavailable", stretch.first);
-        let obstacle = Obstacle::Pruned { pruned, detail };
+        let observations = self.unreadable.add(&range.first);
+        let detail = format!("blocks from topoheight {} onwards are unavailable", range.first);
+        let reason = WaitReason::Pruned { pruned, detail };
         let now_ms = self.ctx.now_ms();
-        self.alarms.raise(AlarmKind::HistoryPruned, obstacle.to_string(), now_ms);
-        if sightings < self.ctx.config.orphan_sightings {
-            return Err(obstacle);
+        self.alarms.raise(AlarmKind::HistoryPruned, reason.to_string(), now_ms);
+        if observations < self.ctx.config.orphan_observations {
+            return Err(reason);
         }
-        let shown = stretch.from(pruned, self.ctx.config.sample_blocks);
+        let available = range.skip_to(pruned, self.ctx.config.sample_blocks);
         tracing::warn!(
-            first_topoheight = stretch.first,
-            shown_from = shown.first,
+            first_topoheight = range.first,
+            shown_from = available.first,
             "blocks that no daemon can provide are excluded from network fee statistics; pool \
              blocks among them cannot be detected"
         );
-        if shown.last > tip.stable_topoheight {
+        if available.last > tip.stable_topoheight {
             return Ok(None);
         }
-        match reading::read(&*self.ctx.chain.daemons, shown, tip).await {
-            Ok(blocks) => Ok(Some((shown, blocks))),
-            Err(Unreadable::Failed(obstacle)) => Err(obstacle),
-            Err(Unreadable::Pruned(_)) => Err(obstacle),
+        match reading::read(&*self.ctx.chain.daemons, available, tip).await {
+            Ok(blocks) => Ok(Some((available, blocks))),
+            Err(RangeError::Failed(reason)) => Err(reason),
+            Err(RangeError::Pruned(_)) => Err(reason),
         }
     }
 
-    fn sum_up(&self, blocks: &[ChainBlock], tip: &Tip) -> Result<Sums, Obstacle> {
-        match Sums::of(blocks, tip.reward_max_atomic, self.ctx.chain.currency) {
+    fn sum_blocks(&self, blocks: &[ChainBlock], tip: &Tip) -> Result<RangeTotals, WaitReason> {
+        match RangeTotals::from_blocks(blocks, tip.reward_max_atomic, self.ctx.chain.currency) {
             Ok(sums) => {
                 self.alarms.clear(AlarmKind::ImplausibleReward);
                 Ok(sums)
             }
-            Err(obstacle) => {
-                let (detail, now_ms) = (obstacle.to_string(), self.ctx.now_ms());
+            Err(reason) => {
+                let (detail, now_ms) = (reason.to_string(), self.ctx.now_ms());
                 self.alarms.raise(AlarmKind::ImplausibleReward, detail, now_ms);
-                Err(obstacle)
+                Err(reason)
             }
         }
     }
 
     /// Succeeds if another daemon reports the same blocks, or if no other daemon responds.
-    async fn compare(&self, stretch: Stretch, blocks: &[ChainBlock]) -> Result<(), Obstacle> {
-        let daemons = self.ctx.chain.coin.opinions();
+    async fn cross_check(
+        &self,
+        range: BlockRange,
+        blocks: &[ChainBlock],
+    ) -> Result<(), WaitReason> {
+        let daemons = self.ctx.chain.coin.trusted_daemons();
         // The first daemon is usually the one that provided the blocks.
         for daemon in daemons.iter().skip(1) {
-            let Some(others) = reading::opinion(&**daemon, stretch).await else {
+            let Some(others) = reading::read_for_cross_check(&**daemon, range).await else {
                 continue;
             };
-            let Some(detail) = reading::difference(blocks, &others, &self.ctx.chain) else {
+            let Some(detail) = reading::first_difference(blocks, &others, &self.ctx.chain) else {
                 break;
             };
             let daemon = daemon.name();
-            let obstacle = Obstacle::DaemonsDisagree { daemon, detail };
+            let reason = WaitReason::DaemonsDisagree { daemon, detail };
             let now_ms = self.ctx.now_ms();
-            self.alarms.raise(AlarmKind::DaemonsDisagree, obstacle.to_string(), now_ms);
-            return Err(obstacle);
+            self.alarms.raise(AlarmKind::DaemonsDisagree, reason.to_string(), now_ms);
+            return Err(reason);
         }
         self.alarms.clear(AlarmKind::DaemonsDisagree);
         Ok(())
     }
 
-    async fn publish(&self, stretch: Stretch, sums: &Sums) -> Result<ScanStep, Obstacle> {
+    async fn publish(&self, range: BlockRange, sums: &RangeTotals) -> Result<ScanStep, WaitReason> {
         let body = Body::PublishNetworkSample(PublishNetworkSample {
-            first_topoheight: stretch.first,
-            last_topoheight: stretch.last,
-            blocks: stretch.blocks(),
+            first_topoheight: range.first,
+            last_topoheight: range.last,
+            blocks: range.blocks(),
             fees_atomic: sums.fees_atomic,
             rewards_atomic: sums.rewards_atomic,
             fees_max_atomic: sums.fees_max_atomic,
-            unreadable_blocks: stretch.unreadable,
+            unreadable_blocks: range.unreadable,
         });
         let (before, after) = (PayoutPoint::BeforeSample, PayoutPoint::AfterSample);
         self.propose(Proposal { step: "publish_network_sample", before, after, body }).await?;
         Ok(ScanStep::Published {
-            first_topoheight: stretch.first,
-            last_topoheight: stretch.last,
+            first_topoheight: range.first,
+            last_topoheight: range.last,
             fees_atomic: sums.fees_atomic,
             currency: self.ctx.chain.currency,
         })
     }
 
-    async fn propose(&self, proposal: Proposal) -> Result<(), Obstacle> {
+    async fn propose(&self, proposal: Proposal) -> Result<(), WaitReason> {
         match self.ctx.propose(proposal).await {
             Ok(_) => {
-                self.alarms.clear(AlarmKind::CommandRefused);
+                self.alarms.clear(AlarmKind::CommandRejected);
                 Ok(())
             }
-            Err(obstacle) => {
+            Err(reason) => {
                 // Another leader got there first, or the problem is reported elsewhere.
                 let is_ordinary = matches!(
-                    obstacle,
-                    Obstacle::Rejected {
+                    reason,
+                    WaitReason::Rejected {
                         rejection: Rejection::NetworkSampleGap { .. }
                             | Rejection::NetworkSampleOverlap { .. }
                             | Rejection::StrayBlocksFull { .. }
@@ -295,11 +307,11 @@ impl Scanner {
                         ..
                     }
                 );
-                if matches!(obstacle, Obstacle::Rejected { .. }) && !is_ordinary {
-                    let (detail, now_ms) = (obstacle.to_string(), self.ctx.now_ms());
-                    self.alarms.raise(AlarmKind::CommandRefused, detail, now_ms);
+                if matches!(reason, WaitReason::Rejected { .. }) && !is_ordinary {
+                    let (detail, now_ms) = (reason.to_string(), self.ctx.now_ms());
+                    self.alarms.raise(AlarmKind::CommandRejected, detail, now_ms);
                 }
-                Err(obstacle)
+                Err(reason)
             }
         }
     }

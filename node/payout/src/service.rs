@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use crate::chain::Chain;
 use crate::chain::wallet_watch::WalletWatch;
 use crate::context::Context;
-use crate::control_loop::Running;
+use crate::control_loop::LoopHandle;
 use crate::credits::{CreditRunner, CreditStep};
 use crate::driver::PayoutDriver;
 use crate::metrics::Metrics;
@@ -22,7 +22,7 @@ use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
 use crate::{PayoutConfig, StepHook};
 
 /// Dependencies of the payout service.
-pub struct PayoutParts {
+pub struct PayoutDeps {
     /// The replicated ledger.
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time.
@@ -51,10 +51,10 @@ pub enum StartError {
 
 /// The running control loops. They act only while this node is the leader.
 pub struct PayoutService {
-    blocks: Running<BlockStep>,
-    payouts: Running<PayoutStep>,
-    scans: Running<ScanStep>,
-    credits: Running<CreditStep>,
+    blocks: LoopHandle<BlockStep>,
+    payouts: LoopHandle<PayoutStep>,
+    scans: LoopHandle<ScanStep>,
+    credits: LoopHandle<CreditStep>,
     wallet: WalletWatch,
     queries: PayoutQueries,
     stop: watch::Sender<bool>,
@@ -62,23 +62,23 @@ pub struct PayoutService {
 
 impl PayoutService {
     /// Starts the control loops on the current tokio runtime.
-    pub fn start(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
-        let ctx = Arc::new(Context::new(config, parts)?);
+    pub fn start(config: PayoutConfig, deps: PayoutDeps) -> Result<Self, StartError> {
+        let ctx = Arc::new(Context::new(config, deps)?);
         let (stop, stopped) = watch::channel(false);
-        let mut insight = None;
+        let mut driver_view = None;
         let driver = |ctx, alarms| {
             let driver = PayoutDriver::new(ctx, alarms);
-            insight = Some(driver.insight());
+            driver_view = Some(driver.driver_view());
             driver
         };
-        let payouts = Running::start(&ctx, stopped.clone(), driver);
+        let payouts = LoopHandle::start(&ctx, stopped.clone(), driver);
         Ok(Self {
-            blocks: Running::start(&ctx, stopped.clone(), BlockSettler::new),
+            blocks: LoopHandle::start(&ctx, stopped.clone(), BlockSettler::new),
             payouts,
-            scans: Running::start(&ctx, stopped.clone(), Scanner::new),
-            credits: Running::start(&ctx, stopped.clone(), CreditRunner::new),
+            scans: LoopHandle::start(&ctx, stopped.clone(), Scanner::new),
+            credits: LoopHandle::start(&ctx, stopped.clone(), CreditRunner::new),
             wallet: WalletWatch::start(&ctx, stopped),
-            queries: PayoutQueries::new(ctx, insight.unwrap_or_default()),
+            queries: PayoutQueries::new(ctx, driver_view.unwrap_or_default()),
             stop,
         })
     }
@@ -116,27 +116,27 @@ impl PayoutService {
     /// Stops the control loops. A step in progress is cancelled, which is as safe as a crash.
     pub async fn shutdown(self) {
         self.stop.send_replace(true);
-        self.blocks.ended().await;
-        self.payouts.ended().await;
-        self.scans.ended().await;
-        self.credits.ended().await;
-        self.wallet.ended().await;
+        self.blocks.join().await;
+        self.payouts.join().await;
+        self.scans.join().await;
+        self.credits.join().await;
+        self.wallet.join().await;
     }
 }
 
 impl Context {
     /// Checks the configuration and registers the metrics.
-    pub fn new(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
+    pub fn new(config: PayoutConfig, deps: PayoutDeps) -> Result<Self, StartError> {
         config.validate()?;
-        let metrics = Metrics::register(&parts.registry)?;
+        let metrics = Metrics::register(&deps.registry)?;
         Ok(Self {
-            chain: Arc::new(Chain::new(parts.coin, config.clone())),
+            chain: Arc::new(Chain::new(deps.coin, config.clone())),
             config,
-            cluster: parts.cluster,
-            clock: parts.clock,
-            hook: parts.step_hook,
+            cluster: deps.cluster,
+            clock: deps.clock,
+            hook: deps.step_hook,
             metrics,
-            looked_up_to: Mutex::default(),
+            scanned_up_to: Mutex::default(),
         })
     }
 }

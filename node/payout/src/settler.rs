@@ -6,7 +6,7 @@
 //! have pruned it.
 
 mod distribution;
-mod look;
+mod findings;
 mod payment;
 
 use std::sync::Arc;
@@ -18,13 +18,13 @@ use raftpool_ledger::view::Block;
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
-use crate::chain::blocks::{BlockFate, Rules};
+use crate::chain::blocks::{BlockObservation, BlockRules};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
-use crate::obstacle::Obstacle;
-use crate::settler::look::Look;
-use crate::sightings::Sightings;
+use crate::observations::ObservationCounter;
+use crate::settler::findings::Findings;
 use crate::status::BlockStep;
+use crate::wait_reason::WaitReason;
 
 pub use payment::Payment;
 pub(crate) use payment::payment;
@@ -33,7 +33,7 @@ pub(crate) use payment::payment;
 pub struct BlockSettler {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    missing: Sightings<[u8; 32]>,
+    missing: ObservationCounter<[u8; 32]>,
     /// The number of the block last acted on. The next step starts after it, so that one stuck
     /// block cannot starve the others.
     after: u64,
@@ -53,18 +53,18 @@ impl ControlLoop for BlockSettler {
         }
         match self.advance().await {
             Ok(step) => step,
-            Err(obstacle) => BlockStep::Waiting(obstacle.to_string()),
+            Err(reason) => BlockStep::Waiting(reason.to_string()),
         }
     }
 }
 
 impl BlockSettler {
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        let missing = Sightings::new(ctx.config.sighting_gap);
+        let missing = ObservationCounter::new(ctx.config.observation_gap);
         Self { ctx, alarms, missing, after: 0 }
     }
 
-    async fn advance(&mut self) -> Result<BlockStep, Obstacle> {
+    async fn advance(&mut self) -> Result<BlockStep, WaitReason> {
         if let Some(step) = self.distribute().await? {
             return Ok(step);
         }
@@ -73,36 +73,36 @@ impl BlockSettler {
         self.ctx.metrics.blocks_maturing.set(i64::try_from(blocks.len()).unwrap_or(i64::MAX));
         self.missing.retain(|hash| blocks.iter().any(|block| block.hash == *hash));
         if blocks.is_empty() {
-            Look::default().show(&self.alarms, self.ctx.now_ms());
-            self.alarms.clear(AlarmKind::CommandRefused);
+            Findings::default().update_alarms(&self.alarms, self.ctx.now_ms());
+            self.alarms.clear(AlarmKind::CommandRejected);
             self.alarms.clear(AlarmKind::NoWallet);
             return Ok(BlockStep::NothingMaturing);
         }
-        let settings = settings.ok_or(Obstacle::NoSettings)?;
+        let settings = settings.ok_or(WaitReason::NoSettings)?;
         self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let maturing = blocks.len();
         blocks.retain(|block| block.height <= before.stable_height);
         self.check_wallet(&blocks).await?;
-        let second_half = blocks.iter().position(|block| block.number > self.after).unwrap_or(0);
-        blocks.rotate_left(second_half);
-        let mut look = Look::default();
+        let start = blocks.iter().position(|block| block.number > self.after).unwrap_or(0);
+        blocks.rotate_left(start);
+        let mut findings = Findings::default();
         for block in &blocks {
-            match self.fate_of(block, &before).await {
-                Ok(BlockFate::Settle { amount_atomic, topoheight, .. }) => {
+            match self.evaluate_block(block, &before).await {
+                Ok(BlockObservation::Settle { amount_atomic, topoheight, .. }) => {
                     return self.settle(block, amount_atomic, topoheight).await;
                 }
-                Ok(BlockFate::Orphan { reason }) => return self.orphan(block, reason).await,
-                Ok(fate) => look.note(block, &fate, self.ctx.chain.currency),
-                Err(obstacle) => look.fail(obstacle),
+                Ok(BlockObservation::Orphan { reason }) => return self.orphan(block, reason).await,
+                Ok(outcome) => findings.record(block, &outcome, self.ctx.chain.currency),
+                Err(reason) => findings.fail(reason),
             }
         }
-        look.show(&self.alarms, self.ctx.now_ms());
-        look.problem.map_or(Ok(BlockStep::Maturing { blocks: maturing }), Err)
+        findings.update_alarms(&self.alarms, self.ctx.now_ms());
+        findings.problem.map_or(Ok(BlockStep::Maturing { blocks: maturing }), Err)
     }
 
     /// Fails with an alarm while blocks are due and the coin cannot recognize them without a wallet.
-    async fn check_wallet(&mut self, due: &[Block]) -> Result<(), Obstacle> {
+    async fn check_wallet(&mut self, due: &[Block]) -> Result<(), WaitReason> {
         if !due.is_empty()
             && let Err(error) = self.ctx.chain.coin.prepare_settlement().await
         {
@@ -110,7 +110,7 @@ impl BlockSettler {
                 "blocks cannot be settled: {error}; configure or start a wallet on any node"
             );
             self.alarms.raise(AlarmKind::NoWallet, detail.clone(), self.ctx.now_ms());
-            return Err(Obstacle::PaymentUnknown(detail));
+            return Err(WaitReason::PaymentUnknown(detail));
         }
         self.alarms.clear(AlarmKind::NoWallet);
         Ok(())
@@ -118,29 +118,33 @@ impl BlockSettler {
 
     /// Evaluates one block between two reads of the tip. A block is orphaned only if it is missing
     /// on every configured daemon.
-    async fn fate_of(&mut self, block: &Block, before: &Tip) -> Result<BlockFate, Obstacle> {
+    async fn evaluate_block(
+        &mut self,
+        block: &Block,
+        before: &Tip,
+    ) -> Result<BlockObservation, WaitReason> {
         let seen = self.ctx.chain.block(block.hash).await?;
         let after = self.ctx.synced_tip(&self.alarms).await?;
-        let rules = Rules::between(&self.ctx, before, &after)?;
-        let fate = rules.fate_of(block, seen.as_ref());
-        if !matches!(fate, BlockFate::Orphan { .. }) {
+        let rules = BlockRules::between(&self.ctx, before, &after)?;
+        let outcome = rules.evaluate(block, seen.as_ref());
+        if !matches!(outcome, BlockObservation::Orphan { .. }) {
             self.missing.forget(&block.hash);
         }
-        match fate {
-            BlockFate::Settle { .. } => {
+        match outcome {
+            BlockObservation::Settle { .. } => {
                 let chain = &self.ctx.chain;
-                Ok(chain.opinions_on_settling(block, fate, &rules).await)
+                Ok(chain.cross_check_settlement(block, outcome, &rules).await)
             }
-            BlockFate::Orphan { reason } => {
-                let sightings = self.missing.add(&block.hash);
-                if sightings < self.ctx.config.orphan_sightings {
+            BlockObservation::Orphan { reason } => {
+                let observations = self.missing.add(&block.hash);
+                if observations < self.ctx.config.orphan_observations {
                     let block = hex::encode(block.hash);
-                    tracing::debug!(block, sightings, reason, "block is missing");
-                    return Ok(BlockFate::Wait);
+                    tracing::debug!(block, sightings = observations, reason, "block is missing");
+                    return Ok(BlockObservation::Wait);
                 }
-                let fate = BlockFate::Orphan { reason };
+                let outcome = BlockObservation::Orphan { reason };
                 let chain = &self.ctx.chain;
-                chain.opinions_on_orphaning(block, fate, &rules).await
+                chain.cross_check_orphaning(block, outcome, &rules).await
             }
             other => Ok(other),
         }
@@ -151,7 +155,7 @@ impl BlockSettler {
         block: &Block,
         amount_atomic: u64,
         topoheight: u64,
-    ) -> Result<BlockStep, Obstacle> {
+    ) -> Result<BlockStep, WaitReason> {
         let hash = hex::encode(block.hash);
         let body = Body::SettleBlock(SettleBlock {
             hash: block.hash.to_vec(),
@@ -174,7 +178,7 @@ impl BlockSettler {
         Ok(BlockStep::Settled { hash, amount_atomic, currency: self.ctx.chain.currency })
     }
 
-    async fn orphan(&mut self, block: &Block, reason: String) -> Result<BlockStep, Obstacle> {
+    async fn orphan(&mut self, block: &Block, reason: String) -> Result<BlockStep, WaitReason> {
         let hash = hex::encode(block.hash);
         let body = Body::OrphanBlock(OrphanBlock {
             hash: block.hash.to_vec(),
@@ -196,24 +200,24 @@ impl BlockSettler {
         Ok(BlockStep::Orphaned { hash, reason })
     }
 
-    async fn propose(&mut self, block: &Block, proposal: Proposal) -> Result<(), Obstacle> {
+    async fn propose(&mut self, block: &Block, proposal: Proposal) -> Result<(), WaitReason> {
         self.after = block.number;
         match self.ctx.propose(proposal).await {
             Ok(_) => {
-                self.alarms.clear(AlarmKind::CommandRefused);
+                self.alarms.clear(AlarmKind::CommandRejected);
                 Ok(())
             }
-            Err(obstacle) => {
+            Err(reason) => {
                 // Another node, or an earlier attempt whose response was lost, got there first.
                 let done = matches!(
-                    obstacle,
-                    Obstacle::Rejected { rejection: Rejection::BlockFinal(_), .. }
+                    reason,
+                    WaitReason::Rejected { rejection: Rejection::BlockFinal(_), .. }
                 );
-                if matches!(obstacle, Obstacle::Rejected { .. }) && !done {
-                    let detail = format!("block {}: {obstacle}", hex::encode(block.hash));
-                    self.alarms.raise(AlarmKind::CommandRefused, detail, self.ctx.now_ms());
+                if matches!(reason, WaitReason::Rejected { .. }) && !done {
+                    let detail = format!("block {}: {reason}", hex::encode(block.hash));
+                    self.alarms.raise(AlarmKind::CommandRejected, detail, self.ctx.now_ms());
                 }
-                Err(obstacle)
+                Err(reason)
             }
         }
     }

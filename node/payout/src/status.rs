@@ -77,20 +77,15 @@ pub enum PayoutStep {
     /// The driver is idle or blocked for this reason.
     Waiting(String),
     /// Balances were reserved for a payout.
-    Reserved {
-        payout_id: u64,
-    },
+    Reserved { payout_id: u64 },
     /// Signed bytes were stored.
-    Signed {
-        payout_id: u64,
-        tx_hash: String,
-    },
+    Signed { payout_id: u64, tx_hash: String },
     /// Stored bytes were sent.
     Sent {
         payout_id: u64,
         tx_hash: String,
         /// The daemons' response.
-        answer: String,
+        response: String,
     },
     /// A payout is final.
     Confirmed {
@@ -99,14 +94,9 @@ pub enum PayoutStep {
         tx_hash: String,
     },
     /// An unsigned payout was cancelled and will be planned again.
-    Released {
-        payout_id: u64,
-        reason: String,
-    },
+    Released { payout_id: u64, reason: String },
     /// All payouts were paused and need an operator's attention.
-    Stopped {
-        reason: String,
-    },
+    Stopped { reason: String },
 }
 
 impl PayoutStep {
@@ -125,8 +115,8 @@ impl fmt::Display for PayoutStep {
             Self::Signed { payout_id, tx_hash } => {
                 write!(f, "stored {tx_hash} for payout {payout_id}")
             }
-            Self::Sent { payout_id, tx_hash, answer } => {
-                write!(f, "sent {tx_hash} of payout {payout_id}: {answer}")
+            Self::Sent { payout_id, tx_hash, response } => {
+                write!(f, "sent {tx_hash} of payout {payout_id}: {response}")
             }
             Self::Confirmed { payout_id, tx_hash } => {
                 write!(f, "payout {payout_id} is confirmed by {tx_hash}")
@@ -162,15 +152,9 @@ pub enum ScanStep {
     /// The step is blocked for this reason.
     Waiting(String),
     /// A block that pays the pool but is not in the ledger was reported.
-    Reported {
-        hash: String,
-        amount_atomic: u64,
-        currency: Currency,
-    },
+    Reported { hash: String, amount_atomic: u64, currency: Currency },
     /// An orphaned block was reopened because the chain paid it.
-    Reopened {
-        hash: String,
-    },
+    Reopened { hash: String },
     /// A sample was published.
     Published {
         first_topoheight: u64,
@@ -222,7 +206,7 @@ impl fmt::Display for ScanStep {
 
 /// A step and the time at which it was taken.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Last<T> {
+pub struct StepRecord<T> {
     pub step: T,
     /// Milliseconds since the Unix epoch.
     pub at_ms: u64,
@@ -234,17 +218,17 @@ pub struct ServiceStatus {
     /// Whether all control loops are running. False after a shutdown or a panic.
     pub running: bool,
     /// The block settler's latest step, if any.
-    pub blocks: Option<Last<BlockStep>>,
+    pub blocks: Option<StepRecord<BlockStep>>,
     /// The latest action on a block since startup.
-    pub blocks_acted: Option<Last<BlockStep>>,
+    pub blocks_acted: Option<StepRecord<BlockStep>>,
     /// The payout driver's latest step, if any.
-    pub payouts: Option<Last<PayoutStep>>,
+    pub payouts: Option<StepRecord<PayoutStep>>,
     /// The latest action on a payout since startup.
-    pub payouts_acted: Option<Last<PayoutStep>>,
+    pub payouts_acted: Option<StepRecord<PayoutStep>>,
     /// The scanner's latest step, if any.
-    pub scans: Option<Last<ScanStep>>,
+    pub scans: Option<StepRecord<ScanStep>>,
     /// The latest sample or report since startup.
-    pub scans_acted: Option<Last<ScanStep>>,
+    pub scans_acted: Option<StepRecord<ScanStep>>,
     /// All active alarms.
     pub alarms: Vec<Alarm>,
 }

@@ -16,7 +16,7 @@ use raftpool_ledger::{StateError, WALLET_VERSION};
 use crate::chain::slots::Nonces;
 use crate::chain::{Chain, Tip};
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// How far the pool's clock may have been ahead of block timestamps.
 const CLOCK_MARGIN_MS: u64 = 60_000;
@@ -28,7 +28,7 @@ const READOPTION_MS: u64 = 86_400_000;
 const UNORDERED_BLOCKS: u64 = 60;
 
 /// The ledger's information about the start.
-struct Known {
+struct StartEvidence {
     history: WalletHistory,
     /// The slot and height of the wallet's first payout.
     first_payout: Option<WalletStart>,
@@ -39,12 +39,12 @@ struct Known {
     is_finalized: bool,
 }
 
-impl Known {
+impl StartEvidence {
     fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
         let history = view.wallet_history()?;
         let (since_ms, must_reconcile) = (history.since_ms, view.must_reconcile_payouts()?);
         let first_payout = view.stored_payout(history.first_payout_id)?;
-        let restore = view.in_coin(CoinId::DEFAULT, |view| view.beginning())?;
+        let restore = view.in_coin(CoinId::DEFAULT, |view| view.last_restore())?;
         let restore = restore.filter(|it| since_ms <= it.time_ms.saturating_add(READOPTION_MS));
         Ok(Self {
             history,
@@ -66,26 +66,26 @@ impl Known {
 }
 
 /// Returns the first topoheight and nonce that belong to the pool, without proposing anything.
-pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, Obstacle> {
-    let known = ctx.read(Known::read)?;
-    if let Some(start) = known.history.start.or(known.first_payout) {
+pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, WaitReason> {
+    let evidence = ctx.read(StartEvidence::read)?;
+    if let Some(start) = evidence.history.start.or(evidence.first_payout) {
         return Ok(start);
     }
-    let tip = ctx.chain.believed_tip().await?;
-    let Some(since_ms) = known.lost_since_ms else {
-        return present(&ctx.chain, &tip).await;
+    let tip = ctx.chain.trusted_tip().await?;
+    let Some(since_ms) = evidence.lost_since_ms else {
+        return at_tip(&ctx.chain, &tip).await;
     };
     match at_time(&ctx.chain, &tip, since_ms.saturating_sub(CLOCK_MARGIN_MS)).await {
         // A reconciliation on a node with a wallet has already found no payout.
-        Err(Obstacle::NoWallet) if !known.must_reconcile => present(&ctx.chain, &tip).await,
+        Err(WaitReason::NoWallet) if !evidence.must_reconcile => at_tip(&ctx.chain, &tip).await,
         start => start,
     }
 }
 
 /// Stores the start and the funding if the ledger lacks them and the finalized version allows it.
-pub(crate) async fn record_missing(ctx: &Context) -> Result<(), Obstacle> {
-    let known = ctx.read(Known::read)?;
-    match known.is_finalized && !known.is_complete(&ctx.chain) {
+pub(crate) async fn record_missing(ctx: &Context) -> Result<(), WaitReason> {
+    let evidence = ctx.read(StartEvidence::read)?;
+    match evidence.is_finalized && !evidence.is_complete(&ctx.chain) {
         true => record(ctx).await,
         false => Ok(()),
     }
@@ -93,16 +93,16 @@ pub(crate) async fn record_missing(ctx: &Context) -> Result<(), Obstacle> {
 
 /// Like [`record_missing`], but also corrects the funding until the first payout. A reorganization
 /// may have undone it, or a wallet with a longer history may have become available.
-pub(crate) async fn refresh(ctx: &Context) -> Result<(), Obstacle> {
-    let known = ctx.read(Known::read)?;
-    let may_change = known.first_payout.is_none() && ctx.chain.has_outputs();
-    match known.is_finalized && (may_change || !known.is_complete(&ctx.chain)) {
+pub(crate) async fn refresh(ctx: &Context) -> Result<(), WaitReason> {
+    let evidence = ctx.read(StartEvidence::read)?;
+    let may_change = evidence.first_payout.is_none() && ctx.chain.has_outputs();
+    match evidence.is_finalized && (may_change || !evidence.is_complete(&ctx.chain)) {
         true => record(ctx).await,
         false => Ok(()),
     }
 }
 
-async fn record(ctx: &Context) -> Result<(), Obstacle> {
+async fn record(ctx: &Context) -> Result<(), WaitReason> {
     ctx.linearize().await?;
     let stored = ctx.read(|view| view.wallet_history())?;
     let command = RecordWalletHistory {
@@ -128,7 +128,7 @@ async fn record(ctx: &Context) -> Result<(), Obstacle> {
 async fn new_funding(
     ctx: &Context,
     stored: Option<WalletFunding>,
-) -> Result<Option<WalletFunding>, Obstacle> {
+) -> Result<Option<WalletFunding>, WaitReason> {
     let Some((tx_hash, topoheight)) = ctx.chain.oldest_output().await else {
         return Ok(None);
     };
@@ -141,7 +141,7 @@ async fn new_funding(
     Ok(Some(WalletFunding { tx_hash: tx_hash.to_vec(), topoheight }))
 }
 
-async fn present(chain: &Chain, tip: &Tip) -> Result<WalletStart, Obstacle> {
+async fn at_tip(chain: &Chain, tip: &Tip) -> Result<WalletStart, WaitReason> {
     Ok(WalletStart {
         topoheight: tip.topoheight.saturating_add(1),
         nonce: match chain.coin.slots() {
@@ -151,7 +151,7 @@ async fn present(chain: &Chain, tip: &Tip) -> Result<WalletStart, Obstacle> {
     })
 }
 
-async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, Obstacle> {
+async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, WaitReason> {
     let next_nonce = match chain.coin.slots() {
         Slots::Nonces(account) => Some(Nonces::read(account).await?.top),
         Slots::Outputs(_) => None,
@@ -170,10 +170,10 @@ async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, 
 
 /// Returns the topoheight of the first block with a timestamp at or after `time_ms`, or of the next
 /// block if there is none.
-async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64, Obstacle> {
+async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64, WaitReason> {
     let blocks = |first, last| async move {
         let blocks = chain.daemons.ordered_blocks(first, last).await;
-        blocks.map_err(Obstacle::daemon("ordered blocks"))
+        blocks.map_err(WaitReason::daemon("ordered blocks"))
     };
     let is_since = |block: &ChainBlock| block.timestamp_ms >= time_ms;
     let lowest = tip.pruned_topoheight.unwrap_or(0);
@@ -191,7 +191,7 @@ async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64
         low = earlier.map_or(low, |position| first + position as u64);
     }
     if low == lowest && lowest > 0 {
-        return Err(Obstacle::Pruned {
+        return Err(WaitReason::Pruned {
             pruned: lowest,
             detail: "cannot tell the pool's payouts from the wallet's earlier transactions; use a \
                      daemon that has the blocks since the pool was created"
@@ -202,23 +202,23 @@ async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64
 }
 
 /// Walks back from the account's next nonce. A gap is an error, because the start is stored permanently.
-async fn first_nonce_since(chain: &Chain, topoheight: u64, next: u64) -> Result<u64, Obstacle> {
-    let wallet = chain.wallet.as_ref().ok_or(Obstacle::NoWallet)?;
+async fn first_nonce_since(chain: &Chain, topoheight: u64, next: u64) -> Result<u64, WaitReason> {
+    let wallet = chain.wallet.as_ref().ok_or(WaitReason::NoWallet)?;
     let found = wallet.address().await;
-    let found = found.map_err(Obstacle::wallet("address"))?;
+    let found = found.map_err(WaitReason::wallet("address"))?;
     if found != chain.pool() {
         let wanted = chain.pool().to_owned();
-        return Err(Obstacle::WalletAddress { found, wanted });
+        return Err(WaitReason::WalletAddress { found, wanted });
     }
     let spends = wallet.spends(0).await;
-    let spends = spends.map_err(Obstacle::wallet("history"))?;
+    let spends = spends.map_err(WaitReason::wallet("history"))?;
     let executed_at = BTreeMap::from_iter(spends.iter().map(|it| (it.nonce, it.topoheight)));
     for nonce in (0..next).rev() {
         match executed_at.get(&nonce) {
             Some(at) if *at < topoheight => return Ok(nonce + 1),
             Some(_) => {}
             None => {
-                return Err(Obstacle::WalletHistory(format!(
+                return Err(WaitReason::WalletHistory(format!(
                     "nonce {nonce} was used, but the wallet's history has no matching transaction: \
                      rescan the wallet, then try again"
                 )));

@@ -20,10 +20,10 @@ use raftpool_ledger::{StateError, WALLET_VERSION};
 use tokio::time::Instant;
 
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// Number of payouts or blocks searched at each end of the ledger.
-const SEARCHED: usize = 16;
+const SEARCH_DEPTH: usize = 16;
 /// Delay before another rescan of a wallet whose nonce is still wrong.
 const RESCAN_RETRY: Duration = Duration::from_secs(300);
 
@@ -34,13 +34,13 @@ pub(crate) struct Rescans(Mutex<HashMap<String, Rescan>>);
 
 struct Rescan {
     /// The signals that this rescan handled and that are still present.
-    signs: Vec<Sign>,
+    signals: Vec<StaleSignal>,
     requested_at: Instant,
 }
 
 /// A reason to suspect a stale balance.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sign {
+enum StaleSignal {
     /// A pool block is not part of the chain. It counts as a new signal once the ledger has
     /// orphaned it, because the wallet's daemon may have learned of it later than this node's.
     LostBlock { hash: [u8; 32], is_orphaned: bool },
@@ -52,9 +52,9 @@ enum Sign {
 ///
 /// # Errors
 ///
-/// Returns [`Obstacle::WalletHistory`] if it disagrees with the ledger or the chain, and
-/// [`Obstacle::WalletRescanning`] during a rescan.
-pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacle> {
+/// Returns [`WaitReason::WalletHistory`] if it disagrees with the ledger or the chain, and
+/// [`WaitReason::WalletRescanning`] during a rescan.
+pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), WaitReason> {
     let checked = match ctx.chain.coin.slots() {
         Slots::Nonces(account) => check_balance(ctx, wallet, account).await,
         Slots::Outputs(_) => check_history(ctx, wallet).await,
@@ -62,7 +62,7 @@ pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obst
     let own_name = ctx.chain.wallet.as_ref().map(|own| own.name());
     match checked {
         // Until the upgrade is finalized, a peer may run a release without these requests.
-        Err(Obstacle::Wallet { .. })
+        Err(WaitReason::Wallet { .. })
             if own_name != Some(wallet.name())
                 && ctx.read(|view| view.finalized_version())?.version < WALLET_VERSION =>
         {
@@ -72,14 +72,14 @@ pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obst
     }
 }
 
-async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacle> {
+async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), WaitReason> {
     let mut entries = ctx.read(expected_entries)?;
-    let scanned = call(ctx, "topoheight", wallet.topoheight()).await?;
+    let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;
     entries.retain(|entry| entry.topoheight <= scanned);
     entries.sort_by_key(|entry| (entry.topoheight, entry.hash));
     entries.dedup();
     for entry in entries {
-        if call(ctx, "history", wallet.knows(entry)).await? {
+        if query_wallet(ctx, "history", wallet.has_history_entry(entry)).await? {
             continue;
         }
         // The funding may have been recorded before it was stable, so check its position on the
@@ -89,17 +89,18 @@ async fn check_history(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Obstacl
         };
         let moved = HistoryEntry { topoheight, ..entry };
         if moved != entry
-            && (topoheight > scanned || call(ctx, "history", wallet.knows(moved)).await?)
+            && (topoheight > scanned
+                || query_wallet(ctx, "history", wallet.has_history_entry(moved)).await?)
         {
             continue;
         }
-        let what = match entry.kind {
+        let label = match entry.kind {
             EntryKind::Spend => "payout transaction",
             EntryKind::Reward => "block",
             EntryKind::Income => "funding transaction",
         };
-        return Err(Obstacle::WalletHistory(format!(
-            "{} lacks the pool's {what} {} at {} {topoheight}, so its balance and history are \
+        return Err(WaitReason::WalletHistory(format!(
+            "{} lacks the pool's {label} {} at {} {topoheight}, so its balance and history are \
              wrong: restore it from its seed with a restore height before its first transaction",
             wallet.name(),
             hex::encode(entry.hash),
@@ -127,8 +128,8 @@ fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateErr
         }
         _ => None,
     };
-    let after_first = wallet.first_block_number + SEARCHED as u64;
-    let first_blocks = view.blocks(Some(after_first), SEARCHED)?;
+    let after_first = wallet.first_block_number + SEARCH_DEPTH as u64;
+    let first_blocks = view.blocks(Some(after_first), SEARCH_DEPTH)?;
     let mut first_block = first_blocks.iter().rev().find_map(settled);
     if let Some(start) = wallet.start.filter(|_| first_block.is_none()) {
         // After a restore, the scanner finds the blocks that the backup lacks.
@@ -142,7 +143,7 @@ fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateErr
         first_confirmed(view, ids.clone())?,
         first_confirmed(view, ids.rev())?,
         first_block,
-        view.blocks(None, SEARCHED)?.iter().find_map(settled),
+        view.blocks(None, SEARCH_DEPTH)?.iter().find_map(settled),
     ];
     Ok(entries.into_iter().flatten().collect())
 }
@@ -155,7 +156,7 @@ fn first_confirmed(
     view: &LedgerView<'_>,
     ids: impl Iterator<Item = u64>,
 ) -> Result<Option<HistoryEntry>, StateError> {
-    for id in ids.take(SEARCHED) {
+    for id in ids.take(SEARCH_DEPTH) {
         if let Some(PayoutStatus::Confirmed { tx_hash, topoheight, .. }) =
             view.stored_payout(id)?.map(|payout| payout.status)
         {
@@ -166,7 +167,7 @@ fn first_confirmed(
 }
 
 /// Returns an entry's topoheight according to the daemons, or `None` if it is not on the chain.
-async fn position_of(ctx: &Context, entry: HistoryEntry) -> Result<Option<u64>, Obstacle> {
+async fn position_of(ctx: &Context, entry: HistoryEntry) -> Result<Option<u64>, WaitReason> {
     if entry.kind != EntryKind::Reward {
         let execution = ctx.chain.execution(entry.hash).await?;
         return Ok(execution.map(|execution| execution.topoheight));
@@ -180,34 +181,34 @@ async fn check_balance(
     ctx: &Context,
     wallet: &dyn Wallet,
     account: &dyn NonceSource,
-) -> Result<(), Obstacle> {
-    let mut signs = lost_blocks(ctx).await?;
-    let nonce = call(ctx, "nonce", wallet.nonce()).await?;
-    let top = account.nonce().await.map_err(Obstacle::daemon("nonce"))?;
+) -> Result<(), WaitReason> {
+    let mut signals = lost_blocks(ctx).await?;
+    let nonce = query_wallet(ctx, "nonce", wallet.nonce()).await?;
+    let top = account.nonce().await.map_err(WaitReason::daemon("nonce"))?;
     let mut wrong_nonce = nonce.filter(|nonce| *nonce != top);
     if let Some(nonce) = wrong_nonce.filter(|nonce| *nonce < top) {
         // The wallet may lag an execution by a few blocks, but not a stable one.
         let stable = account.stable_nonce().await;
-        let stable = stable.map_err(Obstacle::daemon("stable nonce"))?;
+        let stable = stable.map_err(WaitReason::daemon("stable nonce"))?;
         wrong_nonce = (nonce < stable).then_some(nonce);
     }
-    signs.extend(wrong_nonce.map(Sign::Nonce));
+    signals.extend(wrong_nonce.map(StaleSignal::Nonce));
     let (name, rescans) = (wallet.name(), &ctx.chain.rescans);
-    if rescans.is_due(&name, &signs) {
-        let stable_topoheight = ctx.chain.believed_tip().await?.stable_topoheight;
-        let scanned = call(ctx, "topoheight", wallet.topoheight()).await?;
-        call(ctx, "rescan", wallet.rescan(stable_topoheight.min(scanned))).await?;
+    if rescans.is_due(&name, &signals) {
+        let stable_topoheight = ctx.chain.trusted_tip().await?.stable_topoheight;
+        let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;
+        query_wallet(ctx, "rescan", wallet.rescan(stable_topoheight.min(scanned))).await?;
         tracing::warn!(wallet = name, "wallet may be stale; rescanning it");
-        rescans.note(name, signs);
-        return Err(Obstacle::WalletRescanning);
+        rescans.record(name, signals);
+        return Err(WaitReason::WalletRescanning);
     }
     // A rescan starts shortly after the wallet responds. From then on the wallet lags until it has
     // finished.
-    if rescans.was_requested_within(&name, ctx.config.sighting_gap) {
-        return Err(Obstacle::WalletRescanning);
+    if rescans.was_requested_within(&name, ctx.config.observation_gap) {
+        return Err(WaitReason::WalletRescanning);
     }
     wrong_nonce.map_or(Ok(()), |nonce| {
-        Err(Obstacle::WalletHistory(format!(
+        Err(WaitReason::WalletHistory(format!(
             "the next nonce of {name} is {nonce} even after a rescan, but the chain's is {top}, so \
              its balance is wrong: check that its daemon is on the same chain, and restart it"
         )))
@@ -216,10 +217,10 @@ async fn check_balance(
 
 /// Returns the lost blocks since the newest settled one, whose reward made the wallet refresh its
 /// balance.
-async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
+async fn lost_blocks(ctx: &Context) -> Result<Vec<StaleSignal>, WaitReason> {
     let (blocks, wallet) =
-        ctx.read(|view| Ok((view.blocks(None, SEARCHED)?, view.wallet_history()?)))?;
-    let mut signs = Vec::new();
+        ctx.read(|view| Ok((view.blocks(None, SEARCH_DEPTH)?, view.wallet_history()?)))?;
+    let mut signals = Vec::new();
     for block in blocks {
         let is_orphaned = match block.status {
             _ if block.number < wallet.first_block_number => break,
@@ -231,28 +232,29 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<Sign>, Obstacle> {
         let is_unordered = |seen: ChainBlock| seen.ordered.is_none();
         if is_orphaned || ctx.chain.block(block.hash).await?.is_some_and(is_unordered) {
             let hash = block.hash;
-            signs.push(Sign::LostBlock { hash, is_orphaned });
+            signals.push(StaleSignal::LostBlock { hash, is_orphaned });
         }
     }
-    Ok(signs)
+    Ok(signals)
 }
 
 impl Rescans {
     /// Returns whether there is an unhandled signal. Also drops signals that have disappeared, so
     /// that they count again if they return.
-    fn is_due(&self, wallet: &str, signs: &[Sign]) -> bool {
+    fn is_due(&self, wallet: &str, signals: &[StaleSignal]) -> bool {
         let mut rescans = self.0.lock();
         let Some(last) = rescans.get_mut(wallet) else {
-            return !signs.is_empty();
+            return !signals.is_empty();
         };
         let may_retry = last.requested_at.elapsed() >= RESCAN_RETRY;
-        let is_retried = |sign: &Sign| may_retry && matches!(sign, Sign::Nonce(_));
-        last.signs.retain(|sign| signs.contains(sign) && !is_retried(sign));
-        signs.iter().any(|sign| !last.signs.contains(sign))
+        let is_retried =
+            |signal: &StaleSignal| may_retry && matches!(signal, StaleSignal::Nonce(_));
+        last.signals.retain(|signal| signals.contains(signal) && !is_retried(signal));
+        signals.iter().any(|signal| !last.signals.contains(signal))
     }
 
-    fn note(&self, wallet: String, signs: Vec<Sign>) {
-        let rescan = Rescan { signs, requested_at: Instant::now() };
+    fn record(&self, wallet: String, signals: Vec<StaleSignal>) {
+        let rescan = Rescan { signals, requested_at: Instant::now() };
         self.0.lock().insert(wallet, rescan);
     }
 
@@ -264,13 +266,13 @@ impl Rescans {
 }
 
 /// Runs a wallet request with the short query timeout.
-async fn call<T>(
+async fn query_wallet<T>(
     ctx: &Context,
-    what: &'static str,
+    label: &'static str,
     request: impl Future<Output = Result<T, WalletError>>,
-) -> Result<T, Obstacle> {
-    match tokio::time::timeout(ctx.config.wallet_patience, request).await {
-        Ok(response) => response.map_err(Obstacle::wallet(what)),
-        Err(elapsed) => Err(Obstacle::wallet(what)(elapsed)),
+) -> Result<T, WaitReason> {
+    match tokio::time::timeout(ctx.config.wallet_timeout, request).await {
+        Ok(response) => response.map_err(WaitReason::wallet(label)),
+        Err(elapsed) => Err(WaitReason::wallet(label)(elapsed)),
     }
 }

@@ -15,7 +15,7 @@ use subtle::ConstantTimeEq;
 pub const SEALED_OVERHEAD: usize = 4 + SALT_BYTES + 16;
 
 /// Written in a comment after the key, so that older versions ignore it.
-const CHECKSUM_MARK: &str = "checksum=";
+const CHECKSUM_PREFIX: &str = "checksum=";
 const SALT_BYTES: usize = 32;
 /// Maximum number of keys in a file. A hash is compared under each of them.
 const KEYS_MAX: usize = 16;
@@ -55,7 +55,7 @@ pub enum KeyringError {
     Key(usize),
     /// Two lines have this ID.
     #[error("duplicate key number {0}; give the new key a different number")]
-    Repeated(u32),
+    DuplicateId(u32),
     /// The key on the given line does not match its checksum.
     #[error("the key on line {0} does not match its checksum; copy the file again")]
     Checksum(usize),
@@ -72,7 +72,7 @@ pub enum OpenError {
     /// The key with that ID is different, or the value was modified or sealed for another purpose
     /// or account.
     #[error("the data is corrupt, or was encrypted with a different key than this node's")]
-    Damaged,
+    Corrupt,
 }
 
 /// One or more keys. The `Debug` output shows only their IDs.
@@ -105,12 +105,12 @@ impl Keyring {
                 continue;
             }
             let key = Key::parse(line, number)?;
-            let written = comment.trim().strip_prefix(CHECKSUM_MARK);
+            let written = comment.trim().strip_prefix(CHECKSUM_PREFIX);
             if written.is_some_and(|written| !written.eq_ignore_ascii_case(&key.checksum())) {
                 return Err(KeyringError::Checksum(number));
             }
             if keys.iter().any(|known| known.id == key.id) {
-                return Err(KeyringError::Repeated(key.id));
+                return Err(KeyringError::DuplicateId(key.id));
             }
             if keys.len() == KEYS_MAX {
                 return Err(KeyringError::TooMany);
@@ -124,7 +124,7 @@ impl Keyring {
     /// Formats a key as a key file line, without a line break.
     pub fn line(id: u32, key: &[u8; 32]) -> String {
         let checksum = Key::new(id, key).checksum();
-        format!("{id}:{} # {CHECKSUM_MARK}{checksum}", hex::encode(key))
+        format!("{id}:{} # {CHECKSUM_PREFIX}{checksum}", hex::encode(key))
     }
 
     /// Returns the IDs of all keys, starting with the sealing key.
@@ -138,25 +138,31 @@ impl Keyring {
     }
 
     /// Encrypts a value for one purpose and one account. `random` must be fresh for every call.
-    pub fn seal(&self, purpose: Purpose, user: &[u8], plain: &[u8], random: [u8; 32]) -> Vec<u8> {
-        let mut text = plain.to_vec();
+    pub fn seal(
+        &self,
+        purpose: Purpose,
+        user: &[u8],
+        plaintext: &[u8],
+        random: [u8; 32],
+    ) -> Vec<u8> {
+        let mut text = plaintext.to_vec();
         let cipher = self.first.cipher(purpose, user, &random);
         cipher
-            .seal_in_place_append_tag(only_nonce(), aead::Aad::empty(), &mut text)
+            .seal_in_place_append_tag(zero_nonce(), aead::Aad::empty(), &mut text)
             .expect("only texts of more than 256 GB are refused");
         [&self.first.id.to_be_bytes()[..], &random, &text].concat()
     }
 
     /// Decrypts a value that was sealed for this purpose and account.
     pub fn open(&self, purpose: Purpose, user: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
-        let id = key_id_of(sealed).ok_or(OpenError::Damaged)?;
+        let id = key_id_of(sealed).ok_or(OpenError::Corrupt)?;
         let key = self.keys().find(|key| key.id == id);
         let key = key.ok_or(OpenError::UnknownKey(id))?;
         let (salt, text) = sealed[size_of::<u32>()..].split_at(SALT_BYTES);
         let mut text = text.to_vec();
         let cipher = key.cipher(purpose, user, salt);
-        let plain = cipher.open_in_place(only_nonce(), aead::Aad::empty(), &mut text);
-        Ok(plain.map_err(|_| OpenError::Damaged)?.to_vec())
+        let plaintext = cipher.open_in_place(zero_nonce(), aead::Aad::empty(), &mut text);
+        Ok(plaintext.map_err(|_| OpenError::Corrupt)?.to_vec())
     }
 
     /// Returns the HMAC-SHA-256 of `parts` under the first key.
@@ -172,12 +178,12 @@ impl Keyring {
 
     /// Returns whether `hash` is the hash under any key, or a prefix of at least 16 bytes of it.
     /// The comparison takes constant time.
-    pub fn is_hash(&self, purpose: Purpose, parts: &[&[u8]], hash: &[u8]) -> bool {
-        let is_beginning = |whole: &[u8; 32]| {
-            let beginning = whole.get(..hash.len());
-            beginning.is_some_and(|beginning| beginning.ct_eq(hash).into())
+    pub fn verify_hash(&self, purpose: Purpose, parts: &[&[u8]], hash: &[u8]) -> bool {
+        let has_prefix = |whole: &[u8; 32]| {
+            let prefix = whole.get(..hash.len());
+            prefix.is_some_and(|prefix| prefix.ct_eq(hash).into())
         };
-        hash.len() >= HASH_BYTES_MIN && self.hashes(purpose, parts).iter().any(is_beginning)
+        hash.len() >= HASH_BYTES_MIN && self.hashes(purpose, parts).iter().any(has_prefix)
     }
 
     fn keys(&self) -> impl Iterator<Item = &Key> {
@@ -220,7 +226,7 @@ impl Key {
 }
 
 /// A fixed nonce is safe because each derived key seals only one value.
-fn only_nonce() -> aead::Nonce {
+fn zero_nonce() -> aead::Nonce {
     aead::Nonce::assume_unique_for_key([0; aead::NONCE_LEN])
 }
 

@@ -40,19 +40,19 @@ pub struct RelyingParty {
 
 /// A newly created passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Registered {
+pub struct RegisteredPasskey {
     /// The credential ID.
     pub id: Vec<u8>,
     /// The relying party ID hash followed by the COSE key. Must be stored for [`verify`].
     pub public_key: Vec<u8>,
     /// One of [`ALGORITHMS`].
     pub algorithm: i32,
-    pub answered: Answered,
+    pub response: VerifiedResponse,
 }
 
 /// The parts of a valid response that the caller must still check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answered {
+pub struct VerifiedResponse {
     pub challenge: Vec<u8>,
     /// The signature counter, always 0 if the authenticator does not keep one.
     pub sign_count: u32,
@@ -98,7 +98,7 @@ struct ClientData {
 }
 
 struct AuthenticatorData<'a> {
-    site_hash: &'a [u8],
+    rp_id_hash: &'a [u8],
     flags: u8,
     sign_count: u32,
     rest: &'a [u8],
@@ -110,20 +110,20 @@ pub fn register(
     site: &RelyingParty,
     client_data_json: &[u8],
     attestation_object: &[u8],
-) -> Result<Registered, PasskeyError> {
-    let challenge = challenge_of(site, client_data_json, "webauthn.create")?;
+) -> Result<RegisteredPasskey, PasskeyError> {
+    let challenge = parse_client_data(site, client_data_json, "webauthn.create")?;
     let object = cbor::read(attestation_object);
-    let data = object.and_then(|(object, _)| object.bytes_at(&Item::Text(b"authData")));
+    let data = object.and_then(|(object, _)| object.get_bytes(&Item::Text(b"authData")));
     let data = data.ok_or(PasskeyError::Malformed("attestation object"))?;
-    let data = AuthenticatorData::checked(site, data)?;
+    let data = AuthenticatorData::parse_and_validate(site, data)?;
     let credential = data.credential();
     let (id, key) = credential.ok_or(PasskeyError::Malformed("credential"))?;
     let (algorithm, _) = PublicKey::read(key).ok_or(PasskeyError::Algorithm)?;
-    Ok(Registered {
+    Ok(RegisteredPasskey {
         id: id.to_vec(),
         algorithm,
-        public_key: [data.site_hash, key].concat(),
-        answered: Answered { challenge, sign_count: data.sign_count },
+        public_key: [data.rp_id_hash, key].concat(),
+        response: VerifiedResponse { challenge, sign_count: data.sign_count },
     })
 }
 
@@ -133,21 +133,25 @@ pub fn verify(
     site: &RelyingParty,
     public_key: &[u8],
     assertion: Assertion<'_>,
-) -> Result<Answered, PasskeyError> {
-    let challenge = challenge_of(site, assertion.client_data_json, "webauthn.get")?;
-    let data = AuthenticatorData::checked(site, assertion.authenticator_data)?;
-    let key = public_key.strip_prefix(data.site_hash);
+) -> Result<VerifiedResponse, PasskeyError> {
+    let challenge = parse_client_data(site, assertion.client_data_json, "webauthn.get")?;
+    let data = AuthenticatorData::parse_and_validate(site, assertion.authenticator_data)?;
+    let key = public_key.strip_prefix(data.rp_id_hash);
     let key = PublicKey::read(key.ok_or(PasskeyError::OtherSite)?);
     let (_, key) = key.ok_or(PasskeyError::Algorithm)?;
     let client_hash = digest(&SHA256, assertion.client_data_json);
     let signed = [assertion.authenticator_data, client_hash.as_ref()].concat();
-    if !key.has_signed(&signed, assertion.signature) {
+    if !key.verify(&signed, assertion.signature) {
         return Err(PasskeyError::Signature);
     }
-    Ok(Answered { challenge, sign_count: data.sign_count })
+    Ok(VerifiedResponse { challenge, sign_count: data.sign_count })
 }
 
-fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<u8>, PasskeyError> {
+fn parse_client_data(
+    site: &RelyingParty,
+    json: &[u8],
+    ceremony: &str,
+) -> Result<Vec<u8>, PasskeyError> {
     let malformed = PasskeyError::Malformed("client data");
     let data: ClientData = serde_json::from_slice(json).map_err(|_| malformed)?;
     if data.r#type != ceremony {
@@ -162,11 +166,11 @@ fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<
 }
 
 impl<'a> AuthenticatorData<'a> {
-    fn checked(site: &RelyingParty, bytes: &'a [u8]) -> Result<Self, PasskeyError> {
+    fn parse_and_validate(site: &RelyingParty, bytes: &'a [u8]) -> Result<Self, PasskeyError> {
         let data =
             Self::read(bytes).filter(|data| data.has(BACKUP_ELIGIBLE) || !data.has(BACKED_UP));
         let data = data.ok_or(PasskeyError::Malformed("authenticator data"))?;
-        if data.site_hash != digest(&SHA256, site.id.as_bytes()).as_ref() {
+        if data.rp_id_hash != digest(&SHA256, site.id.as_bytes()).as_ref() {
             return Err(PasskeyError::OtherSite);
         }
         if !data.has(USER_PRESENT | USER_VERIFIED) {
@@ -176,10 +180,10 @@ impl<'a> AuthenticatorData<'a> {
     }
 
     fn read(bytes: &'a [u8]) -> Option<Self> {
-        let (site_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
+        let (rp_id_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
         let (flags, rest) = rest.split_first()?;
         let (sign_count, rest) = rest.split_first_chunk()?;
-        Some(Self { site_hash, flags: *flags, sign_count: u32::from_be_bytes(*sign_count), rest })
+        Some(Self { rp_id_hash, flags: *flags, sign_count: u32::from_be_bytes(*sign_count), rest })
     }
 
     fn has(&self, flags: u8) -> bool {

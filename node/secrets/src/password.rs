@@ -23,9 +23,9 @@ const COST: Cost = Cost { memory_kib: 19_456, passes: 2 };
 /// The highest cost accepted from a stored hash.
 const COST_MAX: Cost = Cost { memory_kib: 65_536, passes: 8 };
 /// Minimum number of distinct trigrams that are not part of the username or a common pattern.
-const SURPRISES_MIN: usize = 8;
+const NOVEL_TRIGRAMS_MIN: usize = 8;
 /// Sequences commonly used to pad a password.
-const FILLERS: [&str; 9] = [
+const COMMON_PATTERNS: [&str; 9] = [
     "abcdefghijklmnopqrstuvwxyz",
     "01234567890",
     "qwertyuiopasdfghjklzxcvbnm",
@@ -74,7 +74,7 @@ pub fn check(password: &str, name: &str) -> Result<(), Weakness> {
     match password.chars().count() {
         count if count < CHARS_MIN => Err(Weakness::Short(count)),
         count if count > CHARS_MAX => Err(Weakness::Long),
-        _ if surprises(password, name) < SURPRISES_MIN => Err(Weakness::Guessable),
+        _ if count_novel_trigrams(password, name) < NOVEL_TRIGRAMS_MIN => Err(Weakness::Guessable),
         _ => Ok(()),
     }
 }
@@ -147,17 +147,17 @@ fn stored(output: &[u8; 32], salt: &[u8; 16]) -> Vec<u8> {
 
 /// Counts the distinct trigrams that do not occur, forwards or backwards, in the username or a
 /// common pattern.
-fn surprises(password: &str, name: &str) -> usize {
+fn count_novel_trigrams(password: &str, name: &str) -> usize {
     let triples = |text: &str| -> BTreeSet<[char; 3]> {
         let characters: Vec<char> = text.to_lowercase().chars().collect();
         characters.array_windows().copied().collect()
     };
-    let mut left = triples(password);
-    for [a, b, c] in FILLERS.into_iter().chain([name]).flat_map(triples) {
-        left.remove(&[a, b, c]);
-        left.remove(&[c, b, a]);
+    let mut remaining = triples(password);
+    for [a, b, c] in COMMON_PATTERNS.into_iter().chain([name]).flat_map(triples) {
+        remaining.remove(&[a, b, c]);
+        remaining.remove(&[c, b, a]);
     }
-    left.len()
+    remaining.len()
 }
 
 #[cfg(test)]
@@ -168,11 +168,11 @@ mod tests {
         ["Gr\u{fc}\u{df}e aus dem Caf\u{e9}", "Gru\u{308}\u{df}e aus dem Cafe\u{301}"];
 
     #[test]
-    fn a_password_matches_in_any_normalization_also_when_it_was_stored_as_typed() {
+    fn password_matches_in_any_normalization_including_legacy_hashes() {
         let (mut hasher, salt) = (Hasher::default(), [7; 16]);
         for [set, typed] in [FORMS, [FORMS[1], FORMS[0]]] {
-            let released = stored(&hasher.argon2id(set, &salt, COST).unwrap(), &salt);
-            for hash in [hasher.hash(set, &salt), released] {
+            let legacy = stored(&hasher.argon2id(set, &salt, COST).unwrap(), &salt);
+            for hash in [hasher.hash(set, &salt), legacy] {
                 assert!(hasher.matches(typed, &hash));
             }
         }

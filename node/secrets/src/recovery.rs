@@ -14,7 +14,7 @@ pub const CODES: usize = 10;
 const CODE_BYTES: usize = 10;
 
 /// Returns a new code for an account, such as `k3vq-7mzd-x2ha-p5rt`, and its hash.
-pub fn make(user: &[u8], random: [u8; 32]) -> (String, [u8; 32]) {
+pub fn generate(user: &[u8], random: [u8; 32]) -> (String, [u8; 32]) {
     let bytes = &random[random.len() - CODE_BYTES..];
     let text = BASE32_NOPAD.encode(bytes).to_ascii_lowercase();
     let groups = [&text[..4], &text[4..8], &text[8..12], &text[12..]];
@@ -23,7 +23,7 @@ pub fn make(user: &[u8], random: [u8; 32]) -> (String, [u8; 32]) {
 
 /// Returns the hash of a code entered by the user, or `None` if the input is not a well-formed
 /// code.
-pub fn hash_of(user: &[u8], typed: &str) -> Option<[u8; 32]> {
+pub fn hash_input(user: &[u8], typed: &str) -> Option<[u8; 32]> {
     // Base32 has no 0 or 1, so read them as the letters they resemble.
     let text = without_separators(typed).to_ascii_uppercase();
     let text = text.replace('0', "O").replace('1', "L");

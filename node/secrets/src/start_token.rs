@@ -20,7 +20,7 @@ impl StartToken {
         Self {
             user_id,
             contact_id,
-            secret: u128::from_be_bytes(std::array::from_fn(|place| random[place])),
+            secret: u128::from_be_bytes(std::array::from_fn(|index| random[index])),
         }
     }
 
@@ -49,7 +49,7 @@ impl StartToken {
 
     /// Returns whether `hash` is this token's hash under any key.
     pub fn matches(&self, keys: &Keyring, hash: &[u8]) -> bool {
-        keys.is_hash(PURPOSE, &[self.text().as_bytes()], hash)
+        keys.verify_hash(PURPOSE, &[self.text().as_bytes()], hash)
     }
 
     /// Encrypts the chat as the account's contact. The salt depends on the token and the chat, so it
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_fits_a_start_link_and_other_text_is_rejected() {
+    fn token_round_trips_and_malformed_text_is_rejected() {
         let text = StartToken::new(u64::MAX, 1, [7; 32]).text();
         assert_eq!(text.len(), 64);
         let token = StartToken::parse(&text).unwrap();

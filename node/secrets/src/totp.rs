@@ -29,7 +29,7 @@ pub fn code(secret: &[u8], step: u64) -> String {
 ///
 /// The current step and its neighbours are accepted, to allow for clock skew and typing delay.
 /// Whitespace and hyphens are ignored. The caller must ensure that each step is used only once.
-pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
+pub fn matching_step(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
     let typed = without_separators(typed);
     let now = step_at(now_ms);
     let steps = now.saturating_sub(1)..=now + 1;
@@ -38,13 +38,13 @@ pub fn step_of(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
 }
 
 /// Encodes a secret in Base32 for manual entry into an app.
-pub fn text_of(secret: &[u8]) -> String {
+pub fn encode_secret(secret: &[u8]) -> String {
     BASE32_NOPAD.encode(secret)
 }
 
 /// Decodes a Base32 secret, ignoring case and grouping. Returns `None` if it is malformed or has
 /// the wrong length.
-pub fn secret_of(text: &str) -> Option<Vec<u8>> {
+pub fn decode_secret(text: &str) -> Option<Vec<u8>> {
     let text = without_separators(text).to_ascii_uppercase();
     let secret = BASE32_NOPAD.decode(text.as_bytes()).ok()?;
     (secret.len() == SECRET_BYTES).then_some(secret)
@@ -53,17 +53,17 @@ pub fn secret_of(text: &str) -> Option<Vec<u8>> {
 /// Returns the `otpauth://` URI for an app's QR code.
 pub fn uri(secret: &[u8], issuer: &str, name: &str) -> String {
     // Apps split the issuer from the name at the first colon, even an escaped one.
-    let (issuer, name) = (escaped(&issuer.replace(':', " ")), escaped(name));
-    let secret = text_of(secret);
+    let (issuer, name) = (percent_encode(&issuer.replace(':', " ")), percent_encode(name));
+    let secret = encode_secret(secret);
     format!("otpauth://totp/{issuer}:{name}?secret={secret}&issuer={issuer}")
 }
 
 pub(crate) fn without_separators(typed: &str) -> String {
-    let counts = |character: &char| !character.is_whitespace() && *character != '-';
-    typed.chars().filter(counts).collect()
+    let is_significant = |character: &char| !character.is_whitespace() && *character != '-';
+    typed.chars().filter(is_significant).collect()
 }
 
-fn escaped(text: &str) -> String {
+fn percent_encode(text: &str) -> String {
     let escape = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),

@@ -7,7 +7,7 @@ use anyhow::Context;
 use raftpool_storage::{Storage, StorageError};
 use raftpool_store::{BackupFile, Checks, StoreError};
 
-use super::{RemoteBackup, subject_of};
+use super::{RemoteBackup, check_key};
 use crate::progress::Progress;
 
 /// The result of [`download`].
@@ -16,13 +16,13 @@ pub(crate) struct Downloaded {
     /// The number of files that were taken from a local backup.
     pub(crate) skipped: usize,
     /// One error for each attached file that is missing or corrupt remotely.
-    pub(crate) damage: Vec<anyhow::Error>,
+    pub(crate) corrupt_files: Vec<anyhow::Error>,
 }
 
 /// Lists the backups of all nodes and clusters in a location, ordered by log index.
 pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
     let indexes = storage.list("backups").await?;
-    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
+    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::from_index_object).collect();
     backups.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(backups)
 }
@@ -41,7 +41,7 @@ pub(crate) async fn download(
 ) -> anyhow::Result<Downloaded> {
     let index = backup.index(storage).await??;
     let stored = storage.list(&backup.files_prefix()).await?;
-    let checked = stored.iter().filter(|object| checks.contains(&subject_of(storage, object)));
+    let checked = stored.iter().filter(|object| checks.contains(&check_key(storage, object)));
     let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
     let progress = Progress::bytes("downloading", index.info.size_bytes);
     let mut downloaded = Downloaded::default();
@@ -62,7 +62,7 @@ pub(crate) async fn download(
                 return Err(error);
             }
             if !index.info.missing.contains(file) {
-                downloaded.damage.push(error);
+                downloaded.corrupt_files.push(error);
             }
         }
         progress.advance(file.size_bytes);

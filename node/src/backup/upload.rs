@@ -12,7 +12,7 @@ use raftpool_storage::{Object, Storage};
 use raftpool_store::{BackupFile, Checks, Identity, backup_files};
 use tokio::task::spawn_blocking;
 
-use super::{INDEX_VERSION, Index, RemoteBackup, remote_checks, subject_of};
+use super::{INDEX_VERSION, Index, RemoteBackup, check_key, remote_checks};
 
 /// One attempt to copy a local backup.
 pub(crate) struct Upload {
@@ -85,7 +85,7 @@ impl Upload {
         // Each request is signed together with the hash of its body, so an upload counts as a check.
         let stored = self.storage.list(&prefix).await?;
         for object in stored.iter().filter(|it| written.contains(&it.key)) {
-            checks.record(subject_of(&self.storage, object));
+            checks.record(check_key(&self.storage, object));
         }
         Ok(stored)
     }
@@ -96,7 +96,7 @@ impl Upload {
         file: &BackupFile,
         checks: &mut Checks,
     ) -> anyhow::Result<bool> {
-        let subject = subject_of(&self.storage, object);
+        let subject = check_key(&self.storage, object);
         if object.size_bytes != file.size_bytes {
             return Ok(false);
         }
@@ -132,7 +132,7 @@ impl Upload {
     async fn prune(&self, newest: &RemoteBackup, stored: &[Object]) -> anyhow::Result<()> {
         let prefix = format!("backups/{}", newest.owner);
         let indexes = self.storage.list(&prefix).await?;
-        let mut kept: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
+        let mut kept: Vec<_> = indexes.iter().filter_map(RemoteBackup::from_index_object).collect();
         // Keep the new backup regardless of its name, even if the listing does not show it yet.
         kept.retain(|backup| backup.name != newest.name);
         kept.push(newest.clone());

@@ -8,7 +8,7 @@ use crate::config::CoinConfig;
 /// Checks that a configured daemon is on the configured network and that the configured wallet has
 /// the configured address. Fails if either is missing or unreachable. `config` must include its
 /// secrets.
-pub(crate) async fn confirm(config: &CoinConfig) -> anyhow::Result<()> {
+pub(crate) async fn confirm_identity(config: &CoinConfig) -> anyhow::Result<()> {
     let (sections, address_key) = (&config.sections, config.key("pool.address"));
     ensure!(
         sections.wallet.is_some(),

@@ -15,7 +15,7 @@ use raftpool_monero_chain::{MoneroAddresses, TARGET_BLOCK_TIME};
 use raftpool_monero_payout::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION};
 use schemars::schema_for;
 
-use super::{Chain, ChainConstants, ChainParts, CoinKind};
+use super::{Chain, ChainConstants, ChainDeps, CoinKind};
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
 use chain::MoneroChain;
@@ -91,12 +91,12 @@ impl CoinKind for Monero {
         })
     }
 
-    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
-        Box::pin(doctor::examine(config))
+    fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
+        Box::pin(doctor::diagnose(config))
     }
 
-    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>> {
-        Ok(Arc::new(MoneroChain::connect(parts)?))
+    fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {
+        Ok(Arc::new(MoneroChain::connect(deps)?))
     }
 }
 

@@ -14,31 +14,31 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{CoinMessage, NodeRequest, NodeResponse};
-use raftpool_raft::{AskError, RaftNode};
+use raftpool_raft::{PeerRpcError, RaftNode};
 
 /// The transport to the other nodes, as a trait so that tests need no network.
-pub trait AskPeers: Send + Sync + 'static {
+pub trait PeerRpc: Send + Sync + 'static {
     /// Sends an encoded `NodeRequest` to a node and waits up to `timeout` for the encoded
     /// `NodeResponse`.
-    fn ask(
+    fn request(
         &self,
         node_id: u64,
         request: Bytes,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<Bytes, AskError>>;
+    ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>>;
 
     /// Returns the IDs of all other current members. Empty on a standalone node.
     fn other_members(&self) -> Vec<u64>;
 }
 
-impl AskPeers for RaftNode {
-    fn ask(
+impl PeerRpc for RaftNode {
+    fn request(
         &self,
         node_id: u64,
         request: Bytes,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<Bytes, AskError>> {
-        Box::pin(RaftNode::ask(self, node_id, request, timeout))
+    ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
+        Box::pin(RaftNode::call_peer(self, node_id, request, timeout))
     }
 
     fn other_members(&self) -> Vec<u64> {
@@ -48,49 +48,49 @@ impl AskPeers for RaftNode {
 
 /// A transport whose requests reach one coin's [`Chain::respond`](super::Chain::respond).
 pub struct CoinPeers {
-    nodes: Arc<dyn AskPeers>,
+    nodes: Arc<dyn PeerRpc>,
     coin: CoinId,
 }
 
 impl CoinPeers {
     /// Wraps the node's transport for `coin`.
-    pub fn new(nodes: Arc<dyn AskPeers>, coin: CoinId) -> Self {
+    pub fn new(nodes: Arc<dyn PeerRpc>, coin: CoinId) -> Self {
         Self { nodes, coin }
     }
 
     /// Sends a request in the coin's own encoding, and returns the response in that encoding.
     ///
     /// # Errors
-    /// [`AskError::NoAnswer`] if the request may have been executed; any other error if it was not.
-    pub async fn ask_opaque(
+    /// [`PeerRpcError::NoResponse`] if the request may have been executed; any other error if it was not.
+    pub async fn request_opaque(
         &self,
         node_id: u64,
         request: Vec<u8>,
         timeout: Duration,
-    ) -> Result<Vec<u8>, AskError> {
+    ) -> Result<Vec<u8>, PeerRpcError> {
         let request = encode(Request::Opaque(request));
-        match decode(self.ask(node_id, request, timeout).await?) {
+        match decode(self.request(node_id, request, timeout).await?) {
             Some(Response::Opaque(response)) => Ok(response),
             _ => Err(mismatch()),
         }
     }
 }
 
-impl AskPeers for CoinPeers {
-    fn ask(
+impl PeerRpc for CoinPeers {
+    fn request(
         &self,
         node_id: u64,
         request: Bytes,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<Bytes, AskError>> {
+    ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
         if self.coin.is_default() {
-            return self.nodes.ask(node_id, request, timeout);
+            return self.nodes.request(node_id, request, timeout);
         }
         let coin = self.coin.number();
         let message = request.to_vec();
         let request = encode(Request::Coin(CoinMessage { coin, message }));
         Box::pin(async move {
-            match decode(self.nodes.ask(node_id, request, timeout).await?) {
+            match decode(self.nodes.request(node_id, request, timeout).await?) {
                 Some(Response::Coin(response)) if response.coin == coin => {
                     Ok(Bytes::from(response.message))
                 }
@@ -114,8 +114,8 @@ fn decode(response: Bytes) -> Option<Response> {
 }
 
 /// The peer responded, so it may have executed the request.
-fn mismatch() -> AskError {
-    AskError::NoAnswer("the response does not match the request".into())
+fn mismatch() -> PeerRpcError {
+    PeerRpcError::NoResponse("the response does not match the request".into())
 }
 
 #[cfg(test)]
@@ -125,13 +125,18 @@ mod tests {
     use super::*;
 
     /// Records the request and returns a fixed response.
-    struct Peer {
+    struct FakePeer {
         response: Response,
         request: Mutex<Option<Request>>,
     }
 
-    impl AskPeers for Peer {
-        fn ask(&self, _: u64, sent: Bytes, _: Duration) -> BoxFuture<'_, Result<Bytes, AskError>> {
+    impl PeerRpc for FakePeer {
+        fn request(
+            &self,
+            _: u64,
+            sent: Bytes,
+            _: Duration,
+        ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
             *self.request.lock() = NodeRequest::decode(sent).unwrap().request;
             let response = Bytes::from(encoded(self.response.clone()));
             Box::pin(async move { Ok(response) })
@@ -147,17 +152,17 @@ mod tests {
         NodeResponse { response }.encode_to_vec()
     }
 
-    async fn exchange(coin: u32, response: Response) -> (Request, Result<Vec<u8>, AskError>) {
+    async fn exchange(coin: u32, response: Response) -> (Request, Result<Vec<u8>, PeerRpcError>) {
         let request = Mutex::default();
-        let peer = Arc::new(Peer { response, request });
+        let peer = Arc::new(FakePeer { response, request });
         let peers = CoinPeers::new(peer.clone(), CoinId::new(coin));
-        let result = peers.ask_opaque(2, vec![1], Duration::ZERO).await;
+        let result = peers.request_opaque(2, vec![1], Duration::ZERO).await;
         let request = peer.request.lock().take().unwrap();
         (request, result)
     }
 
     #[tokio::test]
-    async fn only_a_response_of_the_same_coin_is_accepted() {
+    async fn only_response_for_same_coin_is_accepted() {
         let plain = Response::Opaque(vec![7]);
         let of_coin = |coin| {
             let message = encoded(plain.clone());

@@ -18,13 +18,13 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::Coin;
 use raftpool_xelis_mining::XelisAddresses;
 
-use super::{Chain, ChainConstants, ChainParts, CoinKind, Recipient};
+use super::{Chain, ChainConstants, ChainDeps, CoinKind, Recipient};
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
 use chain::XelisChain;
 
 pub(crate) use clock::ChainClock;
-pub(crate) use raftpool_xelis_mining::{GetworkDoor, getwork_router};
+pub(crate) use raftpool_xelis_mining::{GetworkAcceptor, getwork_router};
 
 /// A coin on a XELIS network.
 #[derive(Debug)]
@@ -114,12 +114,12 @@ impl CoinKind for Xelis {
         })
     }
 
-    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
-        Box::pin(doctor::examine(config))
+    fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
+        Box::pin(doctor::diagnose(config))
     }
 
-    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>> {
-        Ok(Arc::new(XelisChain::connect(parts)?))
+    fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {
+        Ok(Arc::new(XelisChain::connect(deps)?))
     }
 }
 

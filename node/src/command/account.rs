@@ -19,7 +19,7 @@ use crate::arguments::reason;
 use crate::config::read_secret;
 use crate::system::user_name;
 
-pub(super) use key::make_key_file;
+pub(super) use key::create_key_file;
 
 const ROLES: [&str; 5] = ["viewer", "support", "cashier", "owner", "none"];
 
@@ -156,7 +156,7 @@ fn new_password() -> String {
 }
 
 async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&new.account.config)?;
+    let client = AdminClient::from_config_file(&new.account.config)?;
     let request = CreateUserRequest {
         author: user_name(),
         reason: reason(new.account.reason.as_deref(), "account created"),
@@ -165,12 +165,12 @@ async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
         role: Some(role.clone()),
     };
     let index = client.post(paths::CREATE_USER, &request).await?.index;
-    new.tell("created account", index, &request.password);
+    new.print_result("created account", index, &request.password);
     Ok(())
 }
 
 async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.account.config)?;
+    let client = AdminClient::from_config_file(&args.account.config)?;
     let request = PasswordRequest {
         author: user_name(),
         reason: reason(args.account.reason.as_deref(), "password set"),
@@ -178,12 +178,12 @@ async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
         password: args.password()?,
     };
     let index = client.post(paths::SET_PASSWORD, &request).await?.index;
-    args.tell("changed the password of", index, &request.password);
+    args.print_result("changed the password of", index, &request.password);
     Ok(())
 }
 
 async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&account.config)?;
+    let client = AdminClient::from_config_file(&account.config)?;
     let request = PayeeConfirmation {
         author: user_name(),
         reason: reason(account.reason.as_deref(), "commission address confirmed"),
@@ -196,7 +196,7 @@ async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Re
 }
 
 async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&account.config)?;
+    let client = AdminClient::from_config_file(&account.config)?;
     let request = RoleRequest {
         author: user_name(),
         reason: reason(account.reason.as_deref(), "role changed"),
@@ -209,7 +209,7 @@ async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
 }
 
 async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let state = if is_suspended { "account suspended" } else { "account activated" };
     let request = SuspendRequest {
         author: user_name(),
@@ -224,7 +224,7 @@ async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
 }
 
 async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let request = args.request("2FA reset");
     let index = client.post(paths::RESET_FACTORS, &request).await?.index;
     println!(
@@ -236,7 +236,7 @@ async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
 }
 
 async fn delete(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let request = args.request("account deleted");
     let index = client.post(paths::DELETE_USER, &request).await?.index;
     println!("deleted account {} at log index {index}", args.name);
@@ -263,8 +263,8 @@ impl PasswordArgs {
 
     /// Prints the result. A generated password is the only output on stdout, so that scripts can
     /// capture it.
-    fn tell(&self, what: &str, index: u64, password: &str) {
-        let done = format!("{what} {} at log index {index}", self.account.name);
+    fn print_result(&self, action: &str, index: u64, password: &str) {
+        let done = format!("{action} {} at log index {index}", self.account.name);
         if self.password_file.is_some() {
             println!("{done}");
         } else {

@@ -9,27 +9,28 @@ use std::process::ExitCode;
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
 use raftpool_api::dto::admin::Verified;
-use raftpool_api::{BackupMade, paths};
+use raftpool_api::{CreatedBackup, paths};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::view::LedgerView;
 use raftpool_storage::StorageError;
 use raftpool_store::{
-    BackupInfo, BackupRequest, Checks, Founding, Store, StoreOptions, backup_files, list_backups,
+    BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, list_backups,
     restore_backup, verify_backup_ledger, verify_backup_with,
 };
 
 use self::source::Source;
 use super::examples;
 use crate::admin_client::{AdminClient, is_not_running};
-use crate::backup::{attachments, lacking_archive_files, list_remote};
+use crate::backup::{attachments, list_remote, missing_archive_files};
 use crate::config::{BackupSection, Config, environment};
+use crate::formatting::{duration, error_chain, pluralize};
 use crate::progress::Progress;
 use crate::recovery::{
-    founding, identity_of, new_identity, options, other_pool, tell_what_comes_next, write_as_owner,
+    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, store_options,
+    write_as_owner,
 };
 use crate::system::now_ms;
 use crate::verifier::pruned_segments;
-use crate::words::{chain_of, counted, duration};
 
 /// Create, list, verify and restore ledger backups
 ///
@@ -113,10 +114,10 @@ async fn create(config_file: &Path) -> anyhow::Result<()> {
     let config = load(config_file)?;
     let client = AdminClient::new(&config, config_file)?;
     let progress = Progress::waiting("creating a backup");
-    let made = client.post(paths::BACK_UP, &()).await;
+    let backup = client.post(paths::BACK_UP, &()).await;
     drop(progress);
-    match made {
-        Ok(BackupMade { name, index, size_bytes, missing, .. }) => {
+    match backup {
+        Ok(CreatedBackup { name, index, size_bytes, missing, .. }) => {
             println!("{name}: log index {index}, {size_bytes} bytes");
             missing.iter().for_each(|name| report_missing(name));
         }
@@ -132,24 +133,24 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     let directory = &config.raw.node.data_directory;
     write_as_owner(directory)?;
     let identity = identity_of(directory)?;
-    let store = Store::open(&options(directory, identity)).with_context(|| {
+    let store = Store::open(&store_options(directory, identity)).with_context(|| {
         format!("cannot open {} (the node must be stopped)", directory.display())
     })?;
     let request = BackupRequest {
         directory: section.directory.clone(),
-        made_at_ms: now_ms(),
+        created_at_ms: now_ms(),
         program: env!("CARGO_PKG_VERSION").to_owned(),
         kept_max: section.keep as usize,
         attachments: attachments(config),
     };
     let progress = Progress::bytes("copying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
-    let made = store.state().back_up_with(&request, &report);
+    let backup = store.state().back_up_with(&request, &report);
     drop(progress);
     store.close().await?;
-    let made = made?;
-    let name = made.name();
-    let info = made.info?;
+    let backup = backup?;
+    let name = backup.name();
+    let info = backup.info?;
     println!("{name}: log index {}, {} bytes", info.index, info.size_bytes);
     println!("the node is stopped, so the backup may not include its latest log entries");
     info.missing.iter().for_each(|it| report_missing(&it.name));
@@ -169,8 +170,8 @@ async fn list(config: &Config) -> anyhow::Result<()> {
     for backup in found {
         let name = backup.name();
         match backup.info {
-            Ok(info) => println!("{name}: {}, {}", condition(&info), described(&info)),
-            Err(error) => println!("{name}: NOT USABLE, {}", chain_of(&error.into())),
+            Ok(info) => println!("{name}: {}, {}", completeness(&info), describe(&info)),
+            Err(error) => println!("{name}: NOT USABLE, {}", error_chain(&error.into())),
         }
     }
     let Some(storage) = config.open_backup_remote()? else {
@@ -185,9 +186,9 @@ async fn list(config: &Config) -> anyhow::Result<()> {
         match backup.index(&storage).await {
             Ok(Ok(index)) => {
                 let info = &index.info;
-                println!("{name}: remote, {}, {}", condition(info), described(info));
+                println!("{name}: remote, {}, {}", completeness(info), describe(info));
             }
-            Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", chain_of(&error)),
+            Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", error_chain(&error)),
             // The node that owns the backup deleted it after it was listed.
             Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
             Err(error) => return Err(error),
@@ -196,14 +197,14 @@ async fn list(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn condition(info: &BackupInfo) -> String {
+fn completeness(info: &BackupInfo) -> String {
     match info.missing.len() {
         0 => "complete".to_owned(),
-        count => format!("lacks {}", counted(count, "archive file")),
+        count => format!("lacks {}", pluralize(count, "archive file")),
     }
 }
 
-fn described(info: &BackupInfo) -> String {
+fn describe(info: &BackupInfo) -> String {
     let age = duration(now_ms().saturating_sub(info.made_at_ms));
     format!(
         "log index {}, {age} old, {} bytes, node {} of cluster {}, created by version {}",
@@ -213,7 +214,7 @@ fn described(info: &BackupInfo) -> String {
 
 async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     let source = Source::find(&args.backup, args.full).await?;
-    let damage = Vec::from_iter(source.damage.iter().map(chain_of));
+    let damage = Vec::from_iter(source.damage.iter().map(error_chain));
     ensure!(damage.is_empty(), "{}", damage.join("; "));
     let recorded = Checks::of_backup(&source.path, now_ms());
     let mut checks = match args.full {
@@ -228,7 +229,7 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     });
     drop(progress);
     let (info, skipped, (verified, segments)) = verified.inspect_err(|_| recorded.discard())?;
-    println!("{}", described(&info));
+    println!("{}", describe(&info));
     println!("digest {}", info.digest);
     for violation in &verified.violations {
         println!("invariant violated: {violation}");
@@ -239,7 +240,7 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     }
     let skipped = skipped + source.skipped;
     if skipped > 0 {
-        let files = counted(skipped, "file");
+        let files = pluralize(skipped, "file");
         println!("verified recently and not read again: {files}; use --full to read every file");
     }
     println!("every file is intact, and every invariant holds");
@@ -249,11 +250,11 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
 /// Prints the archive files that the backup's ledger references but the backup lacks. Returns
 /// `true` if none is missing.
 fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
-    let lacking = lacking_archive_files(segments, &backup_files(path)?.1);
-    for name in &lacking {
+    let missing = missing_archive_files(segments, &backup_files(path)?.1);
+    for name in &missing {
         println!("archive file {name} is missing from the backup or damaged");
     }
-    Ok(lacking.is_empty())
+    Ok(missing.is_empty())
 }
 
 async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
@@ -268,7 +269,7 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let (info, (mismatch, violations)) =
         verify_backup_ledger(path, &mut checks, &report, |state| {
             let view = LedgerView::new(state);
-            Ok((other_pool(config, &view)?, Verified::read(&view)?.violations))
+            Ok((identity_mismatch(config, &view)?, Verified::read(&view)?.violations))
         })?;
     drop(progress);
     ensure!(
@@ -282,24 +283,24 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     }
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
-    let founding =
-        founding(config, &format!("restored from the backup at log index {}", info.index));
-    copy_back(config, path, &options(directory, identity), &founding)?;
+    let membership =
+        bootstrap(config, &format!("restored from the backup at log index {}", info.index));
+    restore_files(config, path, &store_options(directory, identity), &membership)?;
     println!("restored the ledger into {} up to log index {}", directory.display(), info.index);
-    tell_what_comes_next(config, identity);
+    print_next_steps(config, identity);
     Ok(())
 }
 
-fn copy_back(
+fn restore_files(
     config: &Config,
     path: &Path,
     options: &StoreOptions,
-    founding: &Founding,
+    membership: &Bootstrap,
 ) -> anyhow::Result<()> {
     let attachments = attachments(config);
     let progress = Progress::bytes("restoring", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
-    let skipped = restore_backup(path, options, founding, &attachments, &report)?;
+    let skipped = restore_backup(path, options, membership, &attachments, &report)?;
     drop(progress);
     // Balances do not depend on the archive, and the node can fetch the files later.
     for file in skipped {
@@ -312,9 +313,9 @@ fn copy_back(
     }
     let (_, files) = backup_files(path)?;
     let attached = files.iter().filter_map(|file| file.name.split_once('/'));
-    let mut left: BTreeSet<&str> = attached.map(|(name, _)| name).collect();
-    left.retain(|name| attachments.iter().all(|known| known.name != *name));
-    for name in left {
+    let mut unconfigured: BTreeSet<&str> = attached.map(|(name, _)| name).collect();
+    unconfigured.retain(|name| attachments.iter().all(|known| known.name != *name));
+    for name in unconfigured {
         println!(
             "the backup's `{name}` files were not restored: no directory is configured for them"
         );

@@ -14,10 +14,10 @@ use raftpool_ledger::bans::{IpNetwork, parse_ip};
 use serde_json::json;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::arguments::{OutputFormat, QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{duration, pluralize};
 use crate::system::{now_ms, user_name};
-use crate::words::{counted, duration};
 
 /// Add, list and lift bans
 ///
@@ -35,7 +35,7 @@ pub(crate) enum BanCommand {
     /// accepted shares are not affected.
     Add(AddArgs),
     /// List the cluster-wide bans and the local bans of this node
-    List(LookArgs),
+    List(QueryArgs),
     /// Lift the ban on a worker, an address, an IP address or a network
     ///
     /// A cluster-wide ban is lifted on every node immediately, and the author and reason are
@@ -89,8 +89,8 @@ pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?;
     match args.output {
@@ -102,23 +102,23 @@ async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
 
 /// Fetches all pages of bans and merges them into one response.
 async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
-    let mut answer = client.get(paths::BANS).await?;
-    let mut bans = std::mem::take(&mut answer.value.bans);
+    let mut response = client.get(paths::BANS).await?;
+    let mut bans = std::mem::take(&mut response.value.bans);
     while let (Some(miner), Some(worker)) =
-        (&answer.value.next_after_miner, &answer.value.next_after_worker)
+        (&response.value.next_after_miner, &response.value.next_after_worker)
     {
-        let question = paths::BANS.with("after_miner", miner);
-        answer = client.get(question.with("after_worker", worker)).await?;
-        bans.append(&mut answer.value.bans);
+        let request = paths::BANS.with("after_miner", miner);
+        response = client.get(request.with("after_worker", worker)).await?;
+        bans.append(&mut response.value.bans);
     }
-    answer.value.bans = bans;
-    Ok(answer)
+    response.value.bans = bans;
+    Ok(response)
 }
 
 async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let is_network = ip_of(&args.target).is_some();
+    let is_network = parse_target_ip(&args.target).is_some();
     let request = BanRequest {
         author: user_name(),
         reason: args.reason.clone(),
@@ -127,10 +127,10 @@ async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
         network: is_network.then(|| args.target.clone()),
         duration_ms: u64::try_from(args.duration.as_millis()).unwrap_or(u64::MAX),
     };
-    let imposed = client.post(paths::BAN, &request).await?;
+    let response = client.post(paths::BAN, &request).await?;
     let time = duration(request.duration_ms);
-    println!("banned {} on all nodes for {time}", imposed.target);
-    if let Some(warning) = imposed.warning {
+    println!("banned {} on all nodes for {time}", response.target);
+    if let Some(warning) = response.warning {
         eprintln!("warning: {warning}");
     }
     if is_network && client.coins().await.is_ok_and(|coins| coins.len() > 1) {
@@ -141,7 +141,7 @@ async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
 }
 
 async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?.value;
     let request = LiftRequest {
@@ -152,16 +152,16 @@ async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
         network: None,
         ip: None,
     };
-    let lifts = match ip_of(&args.address) {
-        Some(ip) => lifts_of_ip(&all, &args.address, ip, &request)?,
-        None => lifts_of_miner(&all, args, &request),
+    let lifts = match parse_target_ip(&args.address) {
+        Some(ip) => lifts_for_ip(&all, &args.address, ip, &request)?,
+        None => lifts_for_miner(&all, args, &request),
     };
     if lifts.is_empty() {
         bail!("no worker of {} is banned", args.address);
     }
-    for (request, whom) in lifts {
+    for (request, target) in lifts {
         client.post(paths::LIFT_BAN, &request).await?;
-        println!("lifted the ban on {whom}");
+        println!("lifted the ban on {target}");
     }
     Ok(())
 }
@@ -171,13 +171,13 @@ type Lift = (LiftRequest, String);
 
 /// Builds the requests that lift the cluster-wide ban on exactly this IP address or network, and
 /// this node's local block.
-fn lifts_of_ip(
+fn lifts_for_ip(
     all: &Bans,
-    typed: &str,
+    input: &str,
     ip: IpAddr,
-    blank: &LiftRequest,
+    template: &LiftRequest,
 ) -> anyhow::Result<Vec<Lift>> {
-    let network = typed.parse::<IpNetwork>().map_err(anyhow::Error::msg)?;
+    let network = input.parse::<IpNetwork>().map_err(anyhow::Error::msg)?;
     let is_banned = |network: &IpNetwork| {
         let text = Some(network.to_string());
         all.broad.iter().any(|ban| ban.network == text)
@@ -189,19 +189,19 @@ fn lifts_of_ip(
         .any(|blocked| IpNetwork::containing(blocked).last() == Some(network));
     let mut lifts = Vec::new();
     if is_banned(&network) {
-        let mut request = blank.clone();
+        let mut request = template.clone();
         request.network = Some(network.to_string());
         lifts.push((request, format!("{network} on all nodes")));
     }
     if is_blocked {
-        let mut request = blank.clone();
+        let mut request = template.clone();
         request.ip = Some(ip);
         lifts.push((request, format!("{ip} on this node")));
     }
     if lifts.is_empty() {
         match IpNetwork::containing(ip).find(is_banned) {
-            Some(other) => bail!("{typed} has no ban of its own, but {other} is banned"),
-            None => bail!("{typed} is not banned on this node"),
+            Some(other) => bail!("{input} has no ban of its own, but {other} is banned"),
+            None => bail!("{input} is not banned on this node"),
         }
     }
     Ok(lifts)
@@ -209,9 +209,9 @@ fn lifts_of_ip(
 
 /// Builds the requests that lift the ban on one worker or, if none is specified, the bans on the
 /// address and all its workers.
-fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift> {
-    let miner = spelling(all, &args.address);
-    let mut request = blank.clone();
+fn lifts_for_miner(all: &Bans, args: &LiftArgs, template: &LiftRequest) -> Vec<Lift> {
+    let miner = stored_address(all, &args.address);
+    let mut request = template.clone();
     request.miner = Some(miner.clone());
     let mut lifts = Vec::new();
     if args.worker.is_none() && all.broad.iter().any(|ban| ban.miner == request.miner) {
@@ -222,89 +222,89 @@ fn lifts_of_miner(all: &Bans, args: &LiftArgs, blank: &LiftRequest) -> Vec<Lift>
         None => banned_workers(all, &miner),
     };
     for worker in workers {
-        let whom = format!("worker {worker} of {miner}");
+        let target = format!("worker {worker} of {miner}");
         request.worker = Some(worker);
-        lifts.push((request.clone(), whom));
+        lifts.push((request.clone(), target));
     }
     lifts
 }
 
 /// Returns the address as it is written in the bans. It cannot simply be lowercased, because some
 /// coins have case-sensitive addresses.
-fn spelling(all: &Bans, typed: &str) -> String {
+fn stored_address(all: &Bans, input: &str) -> String {
     let workers = all.bans.iter().map(|ban| ban.miner.as_str());
     let broad = all.broad.iter().filter_map(|ban| ban.miner.as_deref());
     let local = all.of_this_node.iter().filter_map(|ban| ban.miner.as_deref());
     let mut banned = workers.chain(broad).chain(local);
-    let found = banned.find(|miner| miner.eq_ignore_ascii_case(typed));
-    found.unwrap_or(typed).to_owned()
+    let found = banned.find(|miner| miner.eq_ignore_ascii_case(input));
+    found.unwrap_or(input).to_owned()
 }
 
 /// Extracts the IP address from an argument that is an IP address or a network.
-fn ip_of(text: &str) -> Option<IpAddr> {
+fn parse_target_ip(text: &str) -> Option<IpAddr> {
     parse_ip(text.split('/').next()?)
 }
 
 fn banned_workers(all: &Bans, miner: &str) -> Vec<String> {
-    let everywhere = all.bans.iter().map(|ban| (Some(&ban.miner), Some(&ban.worker)));
-    let here = all.of_this_node.iter();
-    let here = here.map(|ban| (ban.miner.as_ref(), ban.worker.as_ref()));
-    let own = everywhere.chain(here).filter(|(of, _)| of.is_some_and(|of| of == miner));
+    let cluster_wide = all.bans.iter().map(|ban| (Some(&ban.miner), Some(&ban.worker)));
+    let local = all.of_this_node.iter();
+    let local = local.map(|ban| (ban.miner.as_ref(), ban.worker.as_ref()));
+    let own = cluster_wide.chain(local).filter(|(of, _)| of.is_some_and(|of| of == miner));
     own.filter_map(|(_, worker)| worker.cloned()).collect()
 }
 
 /// Formats the bans for display.
-fn ban_listing(answer: &Bans, now_ms: u64) -> String {
-    let (bans, of_node) = (&answer.bans, &answer.of_this_node);
+fn ban_listing(response: &Bans, now_ms: u64) -> String {
+    let (bans, local_bans) = (&response.bans, &response.of_this_node);
     let mut text = String::new();
     // Writing to a string cannot fail.
-    let _ = writeln!(text, "{} banned on all nodes", counted(bans.len(), "worker"));
+    let _ = writeln!(text, "{} banned on all nodes", pluralize(bans.len(), "worker"));
     for ban in bans {
         let _ = writeln!(
             text,
             "  {} of {}: {} (by {})",
-            harmless(&ban.worker),
-            harmless(&ban.miner),
-            sentence(ban.until_ms, &ban.reason, now_ms),
-            harmless(&ban.author),
+            sanitize(&ban.worker),
+            sanitize(&ban.miner),
+            describe_ban(ban.until_ms, &ban.reason, now_ms),
+            sanitize(&ban.author),
         );
     }
-    if !answer.broad.is_empty() {
+    if !response.broad.is_empty() {
         text.push_str("Addresses and networks banned on all nodes\n");
     }
-    for ban in &answer.broad {
+    for ban in &response.broad {
         let target = ban.miner.as_deref().or(ban.network.as_deref());
         let _ = writeln!(
             text,
             "  {}: {} (by {})",
-            harmless(target.unwrap_or("?")),
-            sentence(ban.until_ms, &ban.reason, now_ms),
-            harmless(&ban.author),
+            sanitize(target.unwrap_or("?")),
+            describe_ban(ban.until_ms, &ban.reason, now_ms),
+            sanitize(&ban.author),
         );
     }
-    let node = answer.source.node_id;
-    let _ = writeln!(text, "{} on node {node} only", counted(of_node.len(), "ban"));
-    for ban in of_node {
-        let name = |name: &Option<String>| harmless(name.as_deref().unwrap_or("?"));
-        let who = match ban.ip {
+    let node = response.source.node_id;
+    let _ = writeln!(text, "{} on node {node} only", pluralize(local_bans.len(), "ban"));
+    for ban in local_bans {
+        let name = |name: &Option<String>| sanitize(name.as_deref().unwrap_or("?"));
+        let target = match ban.ip {
             Some(ip) => ip.to_string(),
             None => format!("{} of {}", name(&ban.worker), name(&ban.miner)),
         };
-        let why = sentence(ban.until_ms, &ban.reason, now_ms);
-        let _ = writeln!(text, "  {who}: {why}");
+        let details = describe_ban(ban.until_ms, &ban.reason, now_ms);
+        let _ = writeln!(text, "  {target}: {details}");
     }
     text
 }
 
-fn sentence(until_ms: u64, reason: &str, now_ms: u64) -> String {
+fn describe_ban(until_ms: u64, reason: &str, now_ms: u64) -> String {
     let left_s = until_ms.saturating_sub(now_ms).div_ceil(1_000);
     let left = duration(left_s.saturating_mul(1_000));
-    format!("{left} left, {}", harmless(reason))
+    format!("{left} left, {}", sanitize(reason))
 }
 
 /// Replaces control characters. Names and reasons are untrusted and must not be able to control the
 /// terminal.
-fn harmless(text: &str) -> String {
+fn sanitize(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
@@ -314,25 +314,26 @@ mod tests {
 
     use super::*;
 
-    fn bans(everywhere: &Value, here: &Value) -> Bans {
-        let answer = json!({
+    fn bans(cluster_wide: &Value, local: &Value) -> Bans {
+        let response = json!({
             "node_id": 2, "leader_id": 1, "term": 3, "is_current": true, "in_force": 1,
-            "bans": everywhere, "of_this_node": here,
+            "bans": cluster_wide, "of_this_node": local,
         });
-        serde_json::from_value(answer).unwrap()
+        serde_json::from_value(response).unwrap()
     }
 
     #[test]
-    fn an_ip_address_lifts_its_own_bans_and_never_that_of_a_wider_network() {
-        let here = json!([{"kind": "ip", "ip": "2001:db8::", "reason": "r", "until_ms": 1}]);
-        let mut all = bans(&json!([]), &here);
+    fn lifting_ip_does_not_lift_ban_on_enclosing_network() {
+        let local = json!([{"kind": "ip", "ip": "2001:db8::", "reason": "r", "until_ms": 1}]);
+        let mut all = bans(&json!([]), &local);
         for network in ["2001:db8::/64", "203.0.113.0/24"] {
             let ban = json!({"network": network, "reason": "r", "since_ms": 0, "until_ms": 1,
                 "author": "otto"});
             all.broad.push(serde_json::from_value(ban).unwrap());
         }
-        let blank: LiftRequest = serde_json::from_value(json!({"reason": "r"})).unwrap();
-        let lift = |typed: &str| lifts_of_ip(&all, typed, ip_of(typed).unwrap(), &blank);
+        let template: LiftRequest = serde_json::from_value(json!({"reason": "r"})).unwrap();
+        let lift =
+            |input: &str| lifts_for_ip(&all, input, parse_target_ip(input).unwrap(), &template);
         assert_eq!(lift("[2001:db8::1]:51000").unwrap().len(), 2);
         let network = lift("203.0.113.0/24").unwrap();
         assert_eq!(network[0].1, "203.0.113.0/24 on all nodes");
@@ -342,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn all_banned_workers_of_a_miner_are_found_and_nobody_elses() {
+    fn banned_workers_are_filtered_by_miner() {
         let ban = |miner: &str, worker: &str| {
             json!({"miner": miner, "worker": worker, "reason": "r", "since_ms": 0, "until_ms": 1,
                 "author": "node 1"})
@@ -355,14 +356,14 @@ mod tests {
             ]),
         );
         assert_eq!(banned_workers(&all, "xel:a"), ["1", "3"]);
-        assert_eq!(spelling(&all, "XEL:B"), "xel:b");
-        assert_eq!(spelling(&all, "4AbC"), "4AbC");
+        assert_eq!(stored_address(&all, "XEL:B"), "xel:b");
+        assert_eq!(stored_address(&all, "4AbC"), "4AbC");
         assert!(banned_workers(&all, "xel:c").is_empty());
     }
 
     #[test]
-    fn bans_are_told_with_the_time_they_still_last() {
-        let answer = bans(
+    fn ban_listing_shows_remaining_time() {
+        let response = bans(
             &json!([{
                 "miner": "xel:a", "worker": "rig\u{1b}1", "reason": "41 of its 50 shares were bad",
                 "since_ms": 0, "until_ms": 61_500, "author": "node 1",
@@ -373,7 +374,7 @@ mod tests {
             ]),
         );
         assert_eq!(
-            ban_listing(&answer, 2_000),
+            ban_listing(&response, 2_000),
             "1 worker banned on all nodes\n\
              \x20 rig 1 of xel:a: 1 minute left, 41 of its 50 shares were bad (by node 1)\n\
              2 bans on node 2 only\n\

@@ -12,16 +12,16 @@ use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, S
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::TypedAmount;
-use crate::arguments::LookArgs;
+use crate::amount::AmountInput;
+use crate::arguments::QueryArgs;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, pluralize, sanitize};
 use crate::pool_coin::PoolCoin;
 use crate::system::{now_ms, user_name};
-use crate::words::{ago, counted, plain};
 
 /// Number of unscanned blocks up to which the scan counts as complete. They may have become stable
 /// since the last scan.
-const JUST_STABLE: u64 = 5;
+const SCAN_LAG_MAX: u64 = 5;
 
 /// List, distribute and acknowledge blocks that are not in the pool's ledger
 ///
@@ -39,7 +39,7 @@ pub(crate) enum BlockCommand {
     /// a node that crashed before recording it, before a restore, or by other software that mines
     /// to the same address. The output also shows how far the chain has been scanned; the leader
     /// has the most recent results.
-    ListStray(LookArgs),
+    ListStray(QueryArgs),
     /// Credit a stray block to the miners, with a preview
     ///
     /// Uses the PPLNS weights nearest to the time at which the block was mined: those of another
@@ -88,8 +88,8 @@ pub(crate) struct ConfirmArgs {
     /// Block hash, as shown by the alarm
     hash: String,
     /// Block reward including fees, with the coin's symbol ("2.5 XEL") or in atomic units
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    amount: TypedAmount,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    amount: AmountInput,
     /// How you verified the amount: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -100,11 +100,11 @@ pub(crate) struct ConfirmArgs {
 pub(crate) struct SimulateArgs {
     /// Which node to ask, and how to show the answer
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
     /// Block reward, in atomic units or with the coin's symbol, such as "2.5 XEL";
     /// defaults to the actual or expected reward of the latest block
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    amount: Option<TypedAmount>,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    amount: Option<AmountInput>,
     /// Maximum number of miners to show, in the order they joined the pool
     #[arg(long, value_name = "NUMBER", default_value_t = 100, value_parser = clap::value_parser!(u8).range(1..=100))]
     limit: u8,
@@ -125,11 +125,11 @@ pub(super) async fn execute(
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let text = |answer: &At<StrayBlocks>| stray_listing(&answer.value, now_ms(), coin);
+    let text = |response: &At<StrayBlocks>| stray_listing(&response.value, now_ms(), coin);
     client.show(paths::STRAY_BLOCKS, args.output, text).await
 }
 
@@ -144,7 +144,7 @@ impl AcknowledgeArgs {
 }
 
 async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     client.post(paths::ACKNOWLEDGE_BLOCK, &args.request()).await?;
     println!("acknowledged block {}; no funds were credited", args.hash);
@@ -152,7 +152,7 @@ async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Res
 }
 
 async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     client.post(paths::DISCARD_BLOCK, &args.request()).await?;
     println!("marked block {} as orphaned; no miner is credited for it", args.hash);
@@ -160,7 +160,7 @@ async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<
 }
 
 async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let coin = client.coin();
     let amount_atomic = args.amount.atomic(coin.currency)?;
@@ -177,25 +177,25 @@ async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> 
 }
 
 async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.look.config)?;
+    let client = AdminClient::from_config_file(&args.look.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let mut question = paths::BLOCK_SIMULATION.with("limit", args.limit);
+    let mut request = paths::BLOCK_SIMULATION.with("limit", args.limit);
     if let Some(amount) = &args.amount {
-        question = question.with("amount_atomic", amount.atomic(coin.currency)?);
+        request = request.with("amount_atomic", amount.atomic(coin.currency)?);
     }
-    let text = |answer: &At<BlockProof>| block_simulation(&answer.value, coin);
-    client.show(question, args.look.output, text).await
+    let text = |response: &At<BlockProof>| block_simulation(&response.value, coin);
+    client.show(request, args.look.output, text).await
 }
 
 /// Formats the stray blocks for display.
-fn stray_listing(answer: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
+fn stray_listing(response: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
     let mut text = format!(
         "{} (paid to the pool but not in its ledger), {} unacknowledged\n",
-        counted(answer.counts.kept, "stray block"),
-        answer.counts.unacknowledged
+        pluralize(response.counts.kept, "stray block"),
+        response.counts.unacknowledged
     );
-    for block in &answer.blocks {
+    for block in &response.blocks {
         // Writing to a string cannot fail.
         let _ = writeln!(
             text,
@@ -205,60 +205,60 @@ fn stray_listing(answer: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String {
             block.topoheight,
             coin.amount(block.amount_atomic),
             ago(block.reported_at_ms, now_ms),
-            looked_at(block, now_ms),
+            acknowledgement_text(block, now_ms),
         );
     }
-    text + &how_far(answer)
+    text + &scan_progress(response)
 }
 
 /// Describes the progress of the chain scan. Right after a restore, the list is empty only because
 /// nothing has been scanned yet.
-fn how_far(answer: &StrayBlocks) -> String {
-    let Some(stable) = answer.stable_topoheight else {
+fn scan_progress(response: &StrayBlocks) -> String {
+    let Some(stable) = response.stable_topoheight else {
         return "no daemon is responding, so the progress of the scan is unknown\n".into();
     };
-    let left = stable.saturating_sub(answer.looked_up_to.unwrap_or(0));
-    if left <= JUST_STABLE {
+    let unscanned = stable.saturating_sub(response.looked_up_to.unwrap_or(0));
+    if unscanned <= SCAN_LAG_MAX {
         return "all stable blocks have been scanned\n".into();
     }
-    let leader = match answer.source.leader_id {
-        Some(id) if id != answer.source.node_id => {
+    let leader = match response.source.leader_id {
+        Some(id) if id != response.source.node_id => {
             format!("query the leader, node {id}, for more recent results")
         }
         _ => {
             "more stray blocks may appear; run this command again until the scan is complete".into()
         }
     };
-    format!("{left} stable blocks have NOT been scanned yet: {leader}\n")
+    format!("{unscanned} stable blocks have NOT been scanned yet: {leader}\n")
 }
 
-fn looked_at(block: &StrayBlock, now_ms: u64) -> String {
+fn acknowledgement_text(block: &StrayBlock, now_ms: u64) -> String {
     let Some(author) = &block.acknowledged_by else {
         return "unacknowledged".into();
     };
     format!(
         "acknowledged by {} {}: {}",
-        plain(author),
+        sanitize(author),
         ago(block.acknowledged_at_ms.unwrap_or(now_ms), now_ms),
-        plain(block.reason.as_deref().unwrap_or("?")),
+        sanitize(block.reason.as_deref().unwrap_or("?")),
     )
 }
 
 /// Formats a simulated block distribution for display.
-fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
+fn block_simulation(response: &BlockProof, coin: &PoolCoin) -> String {
     let mut lines = format!(
         "a block of {} found now would pay {} in pool fees ({}.{:02} %) and {} to \
          miners\n",
-        coin.amount(answer.amount_atomic),
-        coin.amount(answer.fee_atomic),
-        answer.fee_bps / 100,
-        answer.fee_bps % 100,
-        coin.amount(answer.shared_atomic),
+        coin.amount(response.amount_atomic),
+        coin.amount(response.fee_atomic),
+        response.fee_bps / 100,
+        response.fee_bps % 100,
+        coin.amount(response.shared_atomic),
     );
-    if answer.parts.items.is_empty() {
+    if response.parts.items.is_empty() {
         lines += "the PPLNS window is empty, so the finder would receive the whole reward\n";
     }
-    for part in &answer.parts.items {
+    for part in &response.parts.items {
         // Writing to a string cannot fail.
         let _ = writeln!(
             lines,
@@ -266,10 +266,10 @@ fn block_simulation(answer: &BlockProof, coin: &PoolCoin) -> String {
             part.miner,
             coin.amount(part.amount_atomic),
             part.weight,
-            answer.weights_total,
+            response.weights_total,
         );
     }
-    if answer.parts.next_after.is_some() {
+    if response.parts.next_after.is_some() {
         let path = coin.path("/api/v1/window/shares");
         let _ = writeln!(lines, "more miners are not shown; {path} lists all that are not hidden");
     }
@@ -283,21 +283,21 @@ mod tests {
     use super::*;
 
     fn strays(
-        looked_up_to: Option<u64>,
+        scanned_up_to: Option<u64>,
         stable: Option<u64>,
         leader: u64,
         blocks: &Value,
     ) -> StrayBlocks {
-        let answer = json!({
+        let response = json!({
             "node_id": 1, "leader_id": leader, "term": 1, "is_current": true, "kept": 2,
-            "unacknowledged": 1, "kept_max": 100, "looked_up_to": looked_up_to,
+            "unacknowledged": 1, "kept_max": 100, "looked_up_to": scanned_up_to,
             "stable_topoheight": stable, "blocks": blocks,
         });
-        serde_json::from_value(answer).unwrap()
+        serde_json::from_value(response).unwrap()
     }
 
     #[test]
-    fn stray_blocks_are_told_with_who_has_looked() {
+    fn stray_listing_shows_acknowledgements() {
         let (first, second) = ("ab".repeat(32), "cd".repeat(32));
         let blocks = json!([
             {"hash": first, "height": 9, "topoheight": 9, "amount_atomic": "150000000",
@@ -321,29 +321,29 @@ mod tests {
     }
 
     #[test]
-    fn a_list_that_may_grow_says_so() {
-        let told = |looked_up_to: Option<u64>, stable: Option<u64>, leader: u64| {
-            how_far(&strays(looked_up_to, stable, leader, &json!([])))
+    fn incomplete_scan_is_reported() {
+        let progress = |scanned_up_to: Option<u64>, stable: Option<u64>, leader: u64| {
+            scan_progress(&strays(scanned_up_to, stable, leader, &json!([])))
         };
         let wait = "100 stable blocks have NOT been scanned yet: more stray blocks may appear; run \
                     this command again until the scan is complete\n";
-        assert_eq!(told(None, Some(100), 1), wait);
-        let ask = "6 stable blocks have NOT been scanned yet: query the leader, node 2, for more \
+        assert_eq!(progress(None, Some(100), 1), wait);
+        let query_leader = "6 stable blocks have NOT been scanned yet: query the leader, node 2, for more \
                    recent results\n";
-        assert_eq!(told(Some(94), Some(100), 2), ask);
-        assert!(told(Some(94), None, 1).contains("no daemon is responding"));
+        assert_eq!(progress(Some(94), Some(100), 2), query_leader);
+        assert!(progress(Some(94), None, 1).contains("no daemon is responding"));
     }
 
     #[test]
-    fn a_simulated_block_says_who_would_get_how_much_of_it() {
+    fn block_simulation_lists_each_miners_reward() {
         let proof = |parts: &Value, next_after: Option<&str>| -> BlockProof {
-            let answer = json!({
+            let response = json!({
                 "scheme": "pplns", "amount_atomic": "200000000", "fee_bps": 105,
                 "fee_atomic": "2100000", "reserve_atomic": "0", "shared_atomic": "197900000",
                 "window_max": "2.000000", "weights_total": "4", "items": parts,
                 "next_after": next_after,
             });
-            serde_json::from_value(answer).unwrap()
+            serde_json::from_value(response).unwrap()
         };
         let part = json!({
             "miner_number": 7, "miner": "xet:a", "weight": "3", "amount_atomic": "198000000",

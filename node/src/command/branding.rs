@@ -12,7 +12,7 @@ use raftpool_api::paths;
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, reason};
+use crate::arguments::{QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
@@ -34,7 +34,7 @@ const EXAMPLES: &str = r"Examples:
 #[derive(Debug, Subcommand)]
 pub(crate) enum BrandingCommand {
     /// Show the branding
-    Show(LookArgs),
+    Show(QueryArgs),
     /// Change the branding
     ///
     /// Only the specified fields change. All texts are plain text.
@@ -94,14 +94,14 @@ pub(super) async fn execute(
 ) -> anyhow::Result<ExitCode> {
     match command {
         BrandingCommand::Show(args) => {
-            let client = AdminClient::of(&args.config)?;
+            let client = AdminClient::from_config_file(&args.config)?;
             let client = client.select(option, Access::Ordinary).await?;
             let shown = client.show(paths::BRANDING, args.output, |at| listing(&at.value));
             shown.await?;
         }
         BrandingCommand::Set(args) => {
-            let request = request_of(args)?;
-            let mut client = AdminClient::of(&args.config)?;
+            let request = build_request(args)?;
+            let mut client = AdminClient::from_config_file(&args.config)?;
             // Only the headline is per coin. All coins share the other fields.
             if request.headline.is_some() {
                 client = client.select(option, Access::Ordinary).await?;
@@ -113,7 +113,7 @@ pub(super) async fn execute(
     Ok(ExitCode::SUCCESS)
 }
 
-fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
+fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
     let logo = args.logo.as_deref().map(|file| read(file, LOGO_BYTES_MAX));
     let terms = args.terms.as_deref().map(|file| read(file, TERMS_BYTES_MAX));
     let terms = terms.transpose()?.map(String::from_utf8).transpose();
@@ -135,11 +135,11 @@ fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
 
 impl SetArgs {
     /// Returns the value to send for a field. An empty value clears the field.
-    fn value<T: Default>(&self, field: Field, given: Option<T>) -> anyhow::Result<Option<T>> {
+    fn value<T: Default>(&self, field: Field, provided: Option<T>) -> anyhow::Result<Option<T>> {
         if !self.clear.contains(&field) {
-            return Ok(given);
+            return Ok(provided);
         }
-        ensure!(given.is_none(), "cannot both set and clear the same field");
+        ensure!(provided.is_none(), "cannot both set and clear the same field");
         Ok(Some(T::default()))
     }
 }
@@ -154,8 +154,8 @@ fn read(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn parse_link(typed: &str) -> Result<BrandLink, String> {
-    let (label, url) = typed.split_once('=').ok_or("expected LABEL=URL")?;
+fn parse_link(input: &str) -> Result<BrandLink, String> {
+    let (label, url) = input.split_once('=').ok_or("expected LABEL=URL")?;
     Ok(BrandLink { label: label.to_owned(), url: url.to_owned() })
 }
 

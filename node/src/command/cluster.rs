@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 
 use super::examples;
-use crate::arguments::{LookArgs, NodeArgs};
+use crate::arguments::{NodeArgs, QueryArgs};
 use certificates::{AuthorityCommand, IssueArgs};
 use force_new::ForceNewArgs;
 use members::{
@@ -102,17 +102,17 @@ pub(crate) enum ClusterCommand {
     /// Exit codes: 0 if the cluster is healthy; 1 if it is degraded but the pool works; 2 if it has
     /// no quorum and acknowledges no writes.
     #[command(after_help = examples::CLUSTER_STATUS)]
-    Status(LookArgs),
+    Status(QueryArgs),
     /// Show which nodes can safely be stopped, one at a time
     ///
     /// Exit codes: 0 if the cluster is healthy and any node can be stopped; 1 otherwise; 2 if there
     /// is no quorum.
-    Check(LookArgs),
+    Check(QueryArgs),
 }
 
 pub(super) async fn execute(command: &ClusterCommand) -> anyhow::Result<ExitCode> {
     match command {
-        ClusterCommand::Ca(command) => certificates::make_authority(command)?,
+        ClusterCommand::Ca(command) => certificates::create_authority(command)?,
         ClusterCommand::Issue(args) => certificates::issue(args)?,
         ClusterCommand::ForceNew(args) => force_new::execute(args)?,
         ClusterCommand::Init(args) => members::init(args).await?,

@@ -8,8 +8,8 @@ use serde_json::json;
 
 use super::examples;
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat};
-use crate::words::table;
+use crate::arguments::{OutputFormat, QueryArgs};
+use crate::formatting::table;
 
 /// List the pool's coins
 ///
@@ -19,12 +19,12 @@ use crate::words::table;
 pub(crate) enum CoinCommand {
     /// List the coins that the node serves, with their symbols and decimal places
     #[command(after_help = examples::COIN_LIST)]
-    List(LookArgs),
+    List(QueryArgs),
 }
 
 pub(super) async fn execute(command: &CoinCommand) -> anyhow::Result<ExitCode> {
     let CoinCommand::List(args) = command;
-    let coins = AdminClient::of(&args.config)?.coin_summaries().await?;
+    let coins = AdminClient::from_config_file(&args.config)?.coin_summaries().await?;
     match args.output {
         OutputFormat::Text => print!("{}", listing(&coins)),
         OutputFormat::Json => println!("{:#}", json!(CoinList { coins })),

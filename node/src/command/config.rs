@@ -98,7 +98,7 @@ fn check(file: &Path) -> anyhow::Result<()> {
     let config = Config::load(file, environment()?)?;
     if let Some(accounts) = &config.raw.accounts {
         accounts.read_keys()?;
-        config.raw.ways()?;
+        config.raw.transports()?;
     }
     println!(
         "{} is valid: node {} of a {} pool paying to {}",
@@ -118,8 +118,8 @@ fn check(file: &Path) -> anyhow::Result<()> {
         let (name, pool) = (&coin.kind.coin().name, &coin.sections.pool);
         println!("it also mines {name} on {}, paying to {}", pool.network, pool.address);
     }
-    for doubt in config.doubts() {
-        println!("warning: {doubt}");
+    for warning in config.warnings() {
+        println!("warning: {warning}");
     }
     // The file is still usable, and a failure here would stop a rolling upgrade.
     for mode in config.raw.test_modes_on_mainnet() {

@@ -8,6 +8,7 @@ mod account;
 mod api;
 mod balancer;
 mod directory;
+mod event_log;
 mod frame;
 mod gateway;
 mod history;
@@ -19,9 +20,8 @@ mod operator;
 mod pool;
 mod price;
 mod retarget;
-mod scene;
 mod screen;
-mod story;
+mod snapshot;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -37,10 +37,10 @@ use tokio::time::MissedTickBehavior;
 use super::examples;
 use crate::arguments::dialect;
 use crate::process::DevnetAddresses;
+use event_log::EventLog;
 use network::Layout;
 use pool::DemoPool;
-use screen::{Access, Screen};
-use story::Story;
+use screen::{AccessInfo, Screen};
 
 const DEFAULT_DIRECTORY: &str = ".demo";
 
@@ -220,10 +220,10 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow::Result<()> {
+async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: AccessInfo) -> anyhow::Result<()> {
     let coins = 1 + usize::from(access.monero_stratum.is_some());
     let mut screen = Screen::new(access, args.plain);
-    let mut story = Story::default();
+    let mut event_log = EventLog::default();
     let mut ticks = tokio::time::interval(REFRESH);
     // After a stall, a burst of requests would only hit the rate limit.
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -234,22 +234,22 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow
             _ = ticks.tick() => {}
             _ = &mut interrupted => return Ok(()),
         }
-        pool.look_after().await?;
+        pool.supervise().await?;
         // There is nothing to show while all nodes are down.
-        let Some(scene) = pool.scene().await? else {
+        let Some(snapshot) = pool.snapshot().await? else {
             continue;
         };
-        pool.retarget(&scene).await;
-        story.follow(&scene);
+        pool.retarget(&snapshot).await;
+        event_log.update(&snapshot);
         for line in pool.take_events() {
-            story.add(line);
+            event_log.add(line);
         }
-        let drawn = screen.draw(&scene, &mut story, &pool.away());
+        let drawn = screen.draw(&snapshot, &mut event_log, &pool.pending_restarts());
         if crate::output::is_closed() {
             return Ok(());
         }
         drawn?;
-        if args.until_payouts.is_some_and(|wanted| story.has_payouts(wanted, coins)) {
+        if args.until_payouts.is_some_and(|wanted| event_log.has_payouts(wanted, coins)) {
             return Ok(());
         }
     }

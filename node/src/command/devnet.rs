@@ -6,11 +6,13 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool_devnet::{DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, Listen};
+use raftpool_devnet::{
+    DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, ListenConfig,
+};
 
 use crate::arguments::{AlgorithmName, dialect};
 use crate::process::{DevnetAddresses, write_addresses};
-use crate::stop;
+use crate::shutdown;
 use crate::system::now_ms;
 
 /// Like the real network, the simulated one rejects a block whose timestamp is further ahead.
@@ -101,7 +103,7 @@ pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
         write_addresses(file, &addresses)
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
-    let reason = stop::requested(args.exit_on_stdin_close).await?;
+    let reason = shutdown::requested(args.exit_on_stdin_close).await?;
     tracing::info!(reason, "stopping");
     devnet.shutdown().await.context("cannot save the network state")?;
     Ok(ExitCode::SUCCESS)
@@ -128,7 +130,7 @@ fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {
         wallet_username: args.wallet_username.clone(),
         wallet_password,
         wallet_seed: args.wallet_seed.clone(),
-        listen: Listen {
+        listen: ListenConfig {
             host: args.host,
             daemon_port: args.daemon_port,
             wallet_port: args.wallet_port,

@@ -5,9 +5,9 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::examples;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
 use crate::config::{Config, environment};
-use crate::doctor::{Severity, examine, listing};
+use crate::doctor::{Severity, examine, format_findings};
 
 /// Exit code when the node cannot work or is not working.
 const EXIT_PROBLEM: u8 = 2;
@@ -23,14 +23,14 @@ const EXIT_PROBLEM: u8 = 2;
 pub(crate) struct DoctorArgs {
     /// Which node to examine, and how to show what is found
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
 }
 
-pub(super) async fn execute(DoctorArgs { look }: &DoctorArgs) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&look.config, environment()?)?;
-    let findings = examine(&config, &look.config).await?;
-    match look.output {
-        OutputFormat::Text => print!("{}", listing(&findings)),
+pub(super) async fn execute(DoctorArgs { look: args }: &DoctorArgs) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let findings = examine(&config, &args.config).await?;
+    match args.output {
+        OutputFormat::Text => print!("{}", format_findings(&findings)),
         OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&findings)?),
     }
     Ok(match findings.first().map(|finding| finding.severity) {

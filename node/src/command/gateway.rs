@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 
 use super::examples;
-use crate::arguments::LookArgs;
+use crate::arguments::QueryArgs;
 use crate::coin_option::CoinOption;
 
 /// Manage payouts through PayPal and Stripe
@@ -19,9 +19,9 @@ use crate::coin_option::CoinOption;
 pub(crate) enum GatewayCommand {
     /// Show the state of each gateway and the open sales
     #[command(after_help = examples::GATEWAY_STATUS)]
-    Status(LookArgs),
+    Status(QueryArgs),
     /// Show the terms, and how much of today's limit is used
-    Budget(LookArgs),
+    Budget(QueryArgs),
     /// List sales, newest first
     #[command(alias = "sales")]
     List(reports::ListArgs),

@@ -37,34 +37,34 @@ pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<ExitCode>
 
 /// Moves `help` to the front of the arguments: `raftpool cluster help add` becomes `raftpool help
 /// cluster add`.
-pub(super) fn in_front(mut words: Vec<OsString>) -> Vec<OsString> {
+pub(super) fn move_help_first(mut args: Vec<OsString>) -> Vec<OsString> {
     let root = Cli::command();
     let mut command = &root;
-    for place in 1..words.len() {
-        if words[place] == "help" && command.has_subcommands() {
-            let help = words.remove(place);
-            words.insert(1, help);
+    for index in 1..args.len() {
+        if args[index] == "help" && command.has_subcommands() {
+            let help = args.remove(index);
+            args.insert(1, help);
             break;
         }
-        match command.find_subcommand(&words[place]) {
+        match command.find_subcommand(&args[index]) {
             Some(found) => command = found,
             None => break,
         }
     }
-    words
+    args
 }
 
 /// Returns the help of a command or the text of a page, or `None` if neither exists.
-fn help(words: &[String], manual: &[ManualPage]) -> Option<String> {
+fn help(args: &[String], manual: &[ManualPage]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
-    if words.is_empty() {
+    if args.is_empty() {
         return Some(format!("{}\n{}", command.render_long_help(), topics(manual)));
     }
-    if let Some(found) = find(&mut command, words) {
+    if let Some(found) = find(&mut command, args) {
         return Some(found.render_long_help().to_string());
     }
-    let [topic] = words else { return None };
+    let [topic] = args else { return None };
     let alias = PAGE_ALIASES.iter().find(|(old, _)| old == topic);
     let topic = alias.map_or(topic.as_str(), |(_, new)| new);
     let page = manual.iter().find(|page| page.topic == topic);
@@ -77,8 +77,8 @@ fn topics(manual: &[ManualPage]) -> String {
     format!("Pages (`raftpool help PAGE`):\n{}", lines.collect::<String>())
 }
 
-fn find<'c>(command: &'c mut Command, words: &[String]) -> Option<&'c mut Command> {
-    words.iter().try_fold(command, |command, word| command.find_subcommand_mut(word))
+fn find<'c>(command: &'c mut Command, args: &[String]) -> Option<&'c mut Command> {
+    args.iter().try_fold(command, |command, arg| command.find_subcommand_mut(arg))
 }
 
 #[cfg(test)]
@@ -89,39 +89,39 @@ mod tests {
 
     use super::*;
 
-    fn words(text: &str) -> Vec<String> {
+    fn args(text: &str) -> Vec<String> {
         text.split_whitespace().map(str::to_owned).collect()
     }
 
     #[test]
-    fn help_knows_commands_and_pages_and_nothing_else() {
+    fn help_resolves_only_commands_and_pages() {
         let manual = ["mining", "notifications"].map(|topic| ManualPage {
             topic,
             summary: "a summary",
             text: topic,
         });
         let help = |words: &[String]| help(words, &manual);
-        let of_command = help(&words("cluster add")).unwrap();
-        assert!(of_command.contains("Usage: raftpool cluster add"), "{of_command}");
-        let page = |name| help(&words(name)).unwrap();
+        let command_help = help(&args("cluster add")).unwrap();
+        assert!(command_help.contains("Usage: raftpool cluster add"), "{command_help}");
+        let page = |name| help(&args(name)).unwrap();
         assert_eq!(page("mining"), "mining");
         assert_eq!(page("notices"), page("notifications"));
         assert_eq!(page("notice test"), page("notification test"));
         assert!(help(&[]).unwrap().contains("notifications        a summary"));
-        assert_eq!(help(&words("nonsense")), None);
-        assert_eq!(help(&words("mining twice")), None);
+        assert_eq!(help(&args("nonsense")), None);
+        assert_eq!(help(&args("mining twice")), None);
     }
 
     #[test]
-    fn help_may_stand_behind_a_command_that_has_others() {
-        let typed = |text| words(text).into_iter().map(OsString::from).collect::<Vec<_>>();
-        for (line, meant) in [
+    fn help_after_parent_command_is_moved_first() {
+        let os_args = |text| args(text).into_iter().map(OsString::from).collect::<Vec<_>>();
+        for (line, expected) in [
             ("raftpool cluster help add", "raftpool help cluster add"),
             ("raftpool cluster ca help", "raftpool help cluster ca"),
             ("raftpool help mining", "raftpool help mining"),
             ("raftpool run help", "raftpool run help"),
         ] {
-            assert_eq!(in_front(typed(line)), typed(meant));
+            assert_eq!(move_help_first(os_args(line)), os_args(expected));
         }
     }
 
@@ -139,7 +139,7 @@ mod tests {
             .replace("$NODE", "4")
             .replace("$node", "4");
         let plain = plain.replace("$NETWORK", "mainnet");
-        let number = |word: &str| match word {
+        let number = |arg: &str| match arg {
             "NODE" | "OLD" | "NEW" => "4".to_owned(),
             "ATOMIC" | "AMOUNT" | "PRICE" => "100".to_owned(),
             other => other.to_owned(),
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_main_commands_have_examples_and_every_example_parses() {
+    fn main_commands_have_examples_and_all_examples_parse() {
         let mut with_examples = Vec::new();
         parse_examples("raftpool", &Cli::command(), &mut with_examples);
         let main = "run, demo, miner, config init, config check, cluster init, cluster issue, \
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_line_of_the_pages_is_one_that_the_program_takes() {
+    fn command_lines_in_docs_parse() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let docs = std::fs::read_dir(root.join("docs")).unwrap();
         let mut directories: Vec<_> = docs.map(|entry| entry.unwrap().path()).collect();

@@ -1,7 +1,7 @@
 //! `raftpool import`
 
+mod amounts;
 mod bolt;
-mod coins;
 mod plan;
 mod rows;
 mod spreadsheet;
@@ -34,7 +34,7 @@ use crate::system::user_name;
 /// Maximum size of a CSV file; about two million rows.
 const CSV_BYTES_MAX: u64 = 256 << 20;
 /// How long a request is retried while the cluster has no leader.
-const RETRY_FOR: Duration = Duration::from_secs(30);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Import unpaid balances and payout thresholds from another pool
@@ -97,7 +97,7 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
         plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
     }
     if !args.undo && !args.force && !plan.new.is_empty() {
-        let wallet = client.get_slowly(paths::IMPORT_WALLET).await?;
+        let wallet = client.get_long_running(paths::IMPORT_WALLET).await?;
         plan.compare_with_wallet(&wallet, args.already_paid);
     }
     print!("{}", plan.preview());
@@ -177,7 +177,7 @@ async fn post<B: Serialize, T: DeserializeOwned>(
     path: impl Fn() -> Post<B, T>,
     body: &B,
 ) -> anyhow::Result<T> {
-    let deadline = Instant::now() + RETRY_FOR;
+    let deadline = Instant::now() + RETRY_TIMEOUT;
     loop {
         match client.post(path(), body).await {
             Err(error) if is_transient(&error) && Instant::now() < deadline => {

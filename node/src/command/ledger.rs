@@ -13,7 +13,7 @@ use raftpool_archive::ArchiveDirectory;
 use raftpool_ledger::StateError;
 use raftpool_ledger::archive::ArchivedState;
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::{StillBooks, skip_entry};
+use raftpool_store::{OfflineLedger, skip_entry};
 
 use super::examples;
 use crate::arguments::OutputFormat;
@@ -91,7 +91,7 @@ fn skip(config_file: &Path, index: u64) -> anyhow::Result<ExitCode> {
     let directory = &config.raw.node.data_directory;
     let identity = recovery::identity_of(directory)?;
     recovery::write_as_owner(directory)?;
-    match skip_entry(&recovery::options(directory, identity), index)? {
+    match skip_entry(&recovery::store_options(directory, identity), index)? {
         Some(skipped) => println!(
             "skipped entry {index} ({}): {}\nthe original is saved in {}",
             skipped.command,
@@ -109,12 +109,12 @@ fn read_stopped<T>(
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError>,
 ) -> anyhow::Result<T> {
     let directory = &config.raw.node.data_directory;
-    let books = StillBooks::open(directory).with_context(|| {
+    let ledger = OfflineLedger::open(directory).with_context(|| {
         format!("cannot open {} (the node must be stopped)", directory.display())
     })?;
-    let Some(books) = books else {
+    let Some(ledger) = ledger else {
         bail!("{} contains no data; check node.data_directory", directory.display());
     };
     let archive = ArchiveDirectory::new(config.archive_directory());
-    Ok(books.read(|state| query(&LedgerView::new(&ArchivedState::new(state, &archive))))?)
+    Ok(ledger.read(|state| query(&LedgerView::new(&ArchivedState::new(state, &archive))))?)
 }

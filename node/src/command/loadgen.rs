@@ -9,11 +9,11 @@ use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
 use raftpool_miner::PoolAddress;
 use raftpool_miner::load::{
-    Load, LoadConfig, LoadProtocol, LoadTls, Mix, Rate, STALE_AGE_JOBS, Trust,
+    LoadConfig, LoadProtocol, LoadTest, LoadTls, Mix, Rate, STALE_AGE_JOBS, Trust,
 };
 
 use crate::arguments::OutputFormat;
-use crate::stop;
+use crate::shutdown;
 
 /// File descriptors needed in addition to the connections.
 const OTHER_FILES: u64 = 64;
@@ -148,26 +148,26 @@ pub(crate) enum ProtocolName {
 
 pub(super) fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
     let runtime = super::runtime()?;
-    let done = runtime.block_on(run(args));
+    let result = runtime.block_on(run(args));
     // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
-    done
+    result
 }
 
 async fn run(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
     crate::system::log_to_stderr("warn");
     let config = configuration(args).await?;
     let files = config.connections as u64 + OTHER_FILES;
-    if let Err(allowed) = crate::system::allow_open_files(files) {
+    if let Err(allowed) = crate::system::raise_open_file_limit(files) {
         bail!(
             "the open file limit is {allowed}, but {files} are needed: raise the limit with \
              `ulimit -n`, or use several processes"
         );
     }
     eprintln!("seed {}", config.seed);
-    let load = Load::start(config).context("cannot start the load test")?;
+    let load = LoadTest::start(config).context("cannot start the load test")?;
     let stopped = async {
-        match stop::requested(args.exit_on_stdin_close).await {
+        match shutdown::requested(args.exit_on_stdin_close).await {
             Ok(reason) => eprintln!("stopping: {reason}"),
             Err(error) => eprintln!("stopping: {error:#}"),
         }
@@ -198,14 +198,14 @@ async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
         }),
         false => None,
     };
-    let seconds = |what: &str, value: f64| {
+    let seconds = |option: &str, value: f64| {
         ensure!(
             (0.0..=SECONDS_MAX).contains(&value),
-            "invalid {what} {value}: expected 0 to {SECONDS_MAX} seconds"
+            "invalid {option} {value}: expected 0 to {SECONDS_MAX} seconds"
         );
         Ok(Duration::from_secs_f64(value))
     };
-    let usual = LoadConfig::new(pools, String::new());
+    let defaults = LoadConfig::new(pools, String::new());
     Ok(LoadConfig {
         is_own_pool: args.i_own_this_pool,
         protocol: match args.protocol {
@@ -243,7 +243,7 @@ async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
         source_addresses: args.source_addresses,
         agent: concat!("raftpool-loadgen/", env!("CARGO_PKG_VERSION")).into(),
         seed: args.seed.unwrap_or_else(rand::random),
-        ..usual
+        ..defaults
     })
 }
 

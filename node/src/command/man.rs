@@ -25,10 +25,10 @@ pub(super) fn execute(ManArgs { directory }: &ManArgs) -> anyhow::Result<ExitCod
 /// Writes the man pages and returns their count. `clap_mangen` can only write into a directory, so
 /// they are generated in a temporary one first.
 fn write_pages(directory: &Path) -> std::io::Result<usize> {
-    let made = tempfile::tempdir()?;
-    clap_mangen::generate_to(Cli::command(), made.path())?;
+    let staging = tempfile::tempdir()?;
+    clap_mangen::generate_to(Cli::command(), staging.path())?;
     let mut pages = 0;
-    for page in std::fs::read_dir(made.path())? {
+    for page in std::fs::read_dir(staging.path())? {
         let page = page?;
         // `clap_mangen` puts the examples under the heading EXTRA.
         let text = std::fs::read_to_string(page.path())?;

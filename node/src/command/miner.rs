@@ -1,7 +1,7 @@
 //! `raftpool miner`: the CPU miner, and the operator commands that manage a miner of the pool.
 
 mod adjust;
-mod terms;
+mod settings;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use raftpool_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
 
 use super::examples;
 use crate::coin_option::CoinOption;
-use crate::stop;
-use terms::{SetMinerArgs, ShowMinerArgs};
+use crate::shutdown;
+use settings::{SetMinerArgs, ShowMinerArgs};
 
-const STATUS_EVERY: Duration = Duration::from_secs(10);
+const STATUS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Run a CPU miner, or manage a miner of this pool
 ///
@@ -39,7 +39,7 @@ pub(crate) struct MinerCommand {
 
 impl MinerCommand {
     /// Returns whether this is an operator subcommand rather than the CPU miner.
-    pub(super) fn is_about_pool(&self) -> bool {
+    pub(super) fn is_admin_command(&self) -> bool {
         self.action.is_some()
     }
 }
@@ -92,8 +92,8 @@ pub(super) async fn execute(
     option: &CoinOption,
 ) -> anyhow::Result<ExitCode> {
     match (&command.action, &command.mine) {
-        (Some(MinerAction::Show(args)), _) => terms::show(args, option).await?,
-        (Some(MinerAction::Set(args)), _) => terms::set(args, option).await?,
+        (Some(MinerAction::Show(args)), _) => settings::show(args, option).await?,
+        (Some(MinerAction::Set(args)), _) => settings::set(args, option).await?,
         (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await?,
         (None, Some(args)) => return mine(args).await,
         (None, None) => {
@@ -107,8 +107,8 @@ async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
     crate::system::log_to_stderr("info");
     let miner = Miner::start(configuration(args)?).context("cannot start the miner")?;
     let mut events = miner.events();
-    let mut ticks = tokio::time::interval(STATUS_EVERY);
-    let stopped = stop::requested(args.exit_on_stdin_close);
+    let mut ticks = tokio::time::interval(STATUS_INTERVAL);
+    let stopped = shutdown::requested(args.exit_on_stdin_close);
     tokio::pin!(stopped);
     loop {
         tokio::select! {

@@ -7,18 +7,18 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use raftpool_api::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
-use raftpool_api::dto::names::DrainPhase;
-use raftpool_api::dto::word::Word;
+use raftpool_api::dto::enums::DrainPhase;
+use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::paths;
 
 use super::examples;
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, NodeArgs, OutputFormat};
+use crate::arguments::{NodeArgs, OutputFormat, QueryArgs};
+use crate::formatting::pluralize;
 use crate::system::user_name;
-use crate::words::counted;
 
 /// Interval between polls of the drain progress.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Take a node out of service and return it to service, one node at a time
 ///
@@ -41,7 +41,7 @@ pub(crate) enum NodeCommand {
     /// Return a draining or drained node to service
     Undrain(NodeArgs),
     /// Show whether the node is serving miners, draining or drained
-    Status(LookArgs),
+    Status(QueryArgs),
 }
 
 /// How to drain.
@@ -68,41 +68,41 @@ pub(super) async fn execute(command: &NodeCommand) -> anyhow::Result<ExitCode> {
 }
 
 async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let over_ms = args.over.map(|over| over.as_millis());
     let request = DrainRequest {
         author: user_name(),
         over_ms: over_ms.map(u64::try_from).transpose().context("invalid --over")?,
         is_forced: args.force,
     };
-    let mut told = String::new();
+    let mut last_printed = String::new();
     let mut status = client.post(paths::DRAIN, &request).await?;
     loop {
         let text = describe(&status);
-        if text != told {
+        if text != last_printed {
             println!("{text}");
-            told = text;
+            last_printed = text;
         }
         match &status.drain_phase {
             Some(phase) if *phase == DrainPhase::Drained => return Ok(()),
             Some(_) => {}
             None => bail!("the drain was cancelled: node {} was undrained", status.node_id),
         }
-        tokio::time::sleep(LOOK_INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         status = client.get(paths::NODE).await?;
     }
 }
 
 async fn undrain(args: &NodeArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let request = UndrainRequest { author: user_name() };
     let status = client.post(paths::UNDRAIN, &request).await?;
     println!("{}", describe(&status));
     Ok(())
 }
 
-async fn status(args: &LookArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+async fn status(args: &QueryArgs) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let status = client.get(paths::NODE).await?;
     match args.output {
         OutputFormat::Text => println!("{}", describe(&status)),
@@ -113,22 +113,22 @@ async fn status(args: &LookArgs) -> anyhow::Result<()> {
 
 fn describe(status: &DrainStatus) -> String {
     let id = status.node_id;
-    let leads = if status.is_leader { "; it is the leader" } else { "" };
-    let miners = counted(status.connections, "miner connection");
+    let leader_note = if status.is_leader { "; it is the leader" } else { "" };
+    let miners = pluralize(status.connections, "miner connection");
     match &status.drain_phase {
-        None if status.serving => format!("node {id} is serving {miners}{leads}"),
-        None => format!("node {id} is not serving miners yet{leads}"),
-        Some(Word::Known(DrainPhase::Waiting)) => {
+        None if status.serving => format!("node {id} is serving {miners}{leader_note}"),
+        None => format!("node {id} is not serving miners yet{leader_note}"),
+        Some(OpenEnum::Known(DrainPhase::Waiting)) => {
             format!(
                 "node {id} reports not ready and is waiting for load balancers and DNS resolvers; \
-                 {miners}{leads}"
+                 {miners}{leader_note}"
             )
         }
-        Some(Word::Known(DrainPhase::Leaving)) => {
-            format!("node {id} is disconnecting its miners: {miners} left{leads}")
+        Some(OpenEnum::Known(DrainPhase::Leaving)) => {
+            format!("node {id} is disconnecting its miners: {miners} left{leader_note}")
         }
-        Some(Word::Known(DrainPhase::Drained)) => {
-            format!("node {id} is drained and can be stopped{leads}")
+        Some(OpenEnum::Known(DrainPhase::Drained)) => {
+            format!("node {id} is drained and can be stopped{leader_note}")
         }
         Some(_) => format!("node {id} is checking with the other nodes whether it can drain"),
     }

@@ -14,7 +14,7 @@ use clap::Subcommand;
 use raftpool_api::dto::payout::PayoutSummary;
 
 use super::examples;
-use crate::arguments::{ChangeArgs, LookArgs};
+use crate::arguments::{ChangeArgs, QueryArgs};
 use crate::coin_option::CoinOption;
 use crate::pool_coin::PoolCoin;
 use decisions::{AbandonArgs, DecideArgs};
@@ -35,7 +35,7 @@ use reconcile::ReconcileArgs;
 pub(crate) enum PayoutCommand {
     /// Show whether payouts are running, the open payouts and recent manual changes
     #[command(after_help = examples::PAYOUT_STATUS)]
-    Status(LookArgs),
+    Status(QueryArgs),
     /// Pause payouts: create no new payout and send no new transaction
     ///
     /// A transaction that was already sent may still execute, and is tracked until it is final. The
@@ -75,7 +75,7 @@ pub(crate) enum PayoutCommand {
     /// Remove the hold on an address
     Unhold(HoldArgs),
     /// List the addresses on hold
-    Holds(LookArgs),
+    Holds(QueryArgs),
     /// Abandon a signed payout that another transaction has permanently superseded
     ///
     /// Payouts must be paused, and the leader must have observed on the chain that another
@@ -107,7 +107,7 @@ pub(crate) enum PayoutCommand {
     ///
     /// Uses the same code that plans real payouts, and changes nothing. The fee is estimated by the
     /// wallet of the node that receives the request.
-    Simulate(LookArgs),
+    Simulate(QueryArgs),
 }
 
 pub(super) async fn execute(

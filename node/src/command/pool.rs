@@ -13,7 +13,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 
 use super::examples;
-use crate::arguments::LookArgs;
+use crate::arguments::QueryArgs;
 use crate::coin_option::CoinOption;
 use accounts::{MoveArgs, ReverseArgs};
 use fees::WithdrawArgs;
@@ -31,7 +31,7 @@ use wallet::MoveWalletArgs;
 #[derive(Debug, Subcommand)]
 pub(crate) enum PoolCommand {
     /// Show the current settings in configuration file syntax
-    Show(LookArgs),
+    Show(QueryArgs),
     /// Apply the settings from a configuration file
     ///
     /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
@@ -46,7 +46,7 @@ pub(crate) enum PoolCommand {
     /// A settings change is shown line by line, with the log index at which it took effect.
     History(ChangesArgs),
     /// Show the ledger accounts and the PPS and FPPS reserve's risk of depletion
-    Accounts(LookArgs),
+    Accounts(QueryArgs),
     /// Move funds between accounts: fund the reserve or the bonus pool, withdraw bought coins, or donate
     ///
     /// The following moves are allowed: from deposits to the reserve, after you have sent coins to

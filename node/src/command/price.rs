@@ -7,16 +7,16 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use raftpool_api::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
-use raftpool_api::typed::{number, trimmed};
+use raftpool_api::input::{number, trimmed};
 use raftpool_api::{At, paths};
-use raftpool_ledger::price::{format_nano, is_currency, parse_nano, price_text};
+use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano};
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{ChangeArgs, LookArgs, reason};
+use crate::arguments::{ChangeArgs, QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, PriceSection, environment};
+use crate::formatting::{ago, duration};
 use crate::system::{now_ms, user_name};
-use crate::words::{ago, duration};
 
 /// Show or set the coin's price in a fiat currency
 ///
@@ -26,7 +26,7 @@ use crate::words::{ago, duration};
 #[derive(Debug, Subcommand)]
 pub(crate) enum PriceCommand {
     /// Show the current price and the latest feed, held and manual prices
-    Show(LookArgs),
+    Show(QueryArgs),
     /// Set a manual price, which takes precedence over the feed until it expires
     Set(SetArgs),
     /// Accept a price that the feed holds because it moved by more than 20% within an hour
@@ -41,13 +41,13 @@ pub(crate) struct SetArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// Price of one coin, such as 0.05
-    #[arg(value_parser = typed_price)]
+    #[arg(value_parser = parse_price)]
     price: u64,
     /// Three-letter currency code; defaults to `price.currency`, or to USD
-    #[arg(long, value_name = "CODE", value_parser = typed_currency)]
+    #[arg(long, value_name = "CODE", value_parser = parse_currency)]
     currency: Option<String>,
     /// Time until the price expires, at most 30 days
-    #[arg(long = "for", value_name = "TIME", default_value = "24h", value_parser = typed_lifetime)]
+    #[arg(long = "for", value_name = "TIME", default_value = "24h", value_parser = parse_lifetime)]
     lifetime: Duration,
     /// Set the price although it is more than 20% from the last known one, or in another currency
     #[arg(long)]
@@ -64,24 +64,24 @@ pub(super) async fn execute(
     match command {
         PriceCommand::Show(args) => {
             let text = |status: &At<PriceStatus>| listing(&status.value, now_ms());
-            let client = AdminClient::of(&args.config)?;
+            let client = AdminClient::from_config_file(&args.config)?;
             let client = client.select(option, Access::Ordinary).await?;
             client.show(paths::PRICE, args.output, text).await?;
         }
         PriceCommand::Set(args) => set(args, option).await?,
         PriceCommand::Accept(args) => {
-            let client = AdminClient::of(&args.config)?;
+            let client = AdminClient::from_config_file(&args.config)?;
             let client = client.select(option, Access::Financial).await?;
             let held = client.get(paths::PRICE).await?.value.held;
             let held = held.context("cannot accept a price: none is held")?;
-            let accepted = price_text(&held.clone().into());
+            let accepted = format_price(&held.clone().into());
             let reason = reason(args.reason.as_deref(), "price accepted");
             send(&client, reason, PriceChange::Accept(held)).await?;
             println!("accepted the price of {accepted}");
         }
         PriceCommand::Clear(args) => {
             let reason = reason(args.reason.as_deref(), "manual price cleared");
-            let client = AdminClient::of(&args.config)?;
+            let client = AdminClient::from_config_file(&args.config)?;
             let client = client.select(option, Access::Financial).await?;
             send(&client, reason, PriceChange::Clear).await?;
             println!("cleared the manual price");
@@ -124,7 +124,7 @@ fn listing(status: &PriceStatus, now_ms: u64) -> String {
             left_ms => format!("expires in {}", duration(left_ms)),
         };
         let age = ago(price.set_at_ms, now_ms);
-        format!("{}, set {age}, {expiry}", price_text(&price.clone().into()))
+        format!("{}, set {age}, {expiry}", format_price(&price.clone().into()))
     };
     let rows = [
         ("current", &status.current),
@@ -139,23 +139,23 @@ fn listing(status: &PriceStatus, now_ms: u64) -> String {
     lines.concat()
 }
 
-fn typed_price(typed: &str) -> Result<u64, String> {
-    let read = number(typed).map_err(|error| error.to_string())?;
+fn parse_price(input: &str) -> Result<u64, String> {
+    let read = number(input).map_err(|error| error.to_string())?;
     parse_nano(&format!("{}.{}0", read.whole, read.fraction))
         .filter(|nano| *nano > 0)
         .ok_or_else(|| "expected a price between 0.000000001 and 1000000000".to_owned())
 }
 
-fn typed_currency(typed: &str) -> Result<String, String> {
-    let code = trimmed(typed).to_ascii_uppercase();
+fn parse_currency(input: &str) -> Result<String, String> {
+    let code = trimmed(input).to_ascii_uppercase();
     match is_currency(&code) {
         true => Ok(code),
         false => Err("expected a three-letter code, such as USD".into()),
     }
 }
 
-fn typed_lifetime(typed: &str) -> Result<Duration, String> {
-    let lifetime = humantime::parse_duration(trimmed(typed)).map_err(|error| error.to_string())?;
+fn parse_lifetime(input: &str) -> Result<Duration, String> {
+    let lifetime = humantime::parse_duration(trimmed(input)).map_err(|error| error.to_string())?;
     match lifetime.as_secs() {
         0 => Err("expected at least 1 second".into()),
         _ => Ok(lifetime),
@@ -167,13 +167,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prices_are_read_as_people_type_them() {
-        assert_eq!(typed_price(" 0,05 "), Ok(50_000_000));
-        assert_eq!(typed_price("2"), Ok(2_000_000_000));
-        assert!(typed_price("1,500").unwrap_err().contains("ambiguous"));
-        assert!(typed_price("0").is_err());
-        assert_eq!(typed_currency(" eur").as_deref(), Ok("EUR"));
-        assert!(typed_lifetime("0s").is_err());
+    fn price_arguments_are_parsed_leniently() {
+        assert_eq!(parse_price(" 0,05 "), Ok(50_000_000));
+        assert_eq!(parse_price("2"), Ok(2_000_000_000));
+        assert!(parse_price("1,500").unwrap_err().contains("ambiguous"));
+        assert!(parse_price("0").is_err());
+        assert_eq!(parse_currency(" eur").as_deref(), Ok("EUR"));
+        assert!(parse_lifetime("0s").is_err());
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! `raftpool run`
 
-mod condemned;
+mod diverged;
 mod supervisor;
 
 use std::path::PathBuf;
@@ -10,12 +10,12 @@ use anyhow::Context;
 use clap::Args;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 
-use super::Interfere;
+use super::TestHooksLoader;
 use super::examples;
 use crate::config::{Config, ConfigError, environment};
 use crate::node::{LastStop, Node};
 use crate::process::write_addresses;
-use crate::stop::{Asked, Stop};
+use crate::shutdown::{ShutdownRequest, ShutdownSignal};
 use crate::system::{OTHER_FILES, log_as_configured};
 
 /// Start a pool node
@@ -38,19 +38,19 @@ pub(crate) struct RunArgs {
     exit_on_stdin_close: bool,
 }
 
-pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Result<ExitCode> {
     let config = Config::load(&args.config, environment()?)?;
     log_as_configured(&config.raw.log)
         .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
-    for doubt in config.doubts() {
-        tracing::warn!(doubt, "possible configuration mistake");
+    for warning in config.warnings() {
+        tracing::warn!(doubt = warning, "possible configuration mistake");
     }
-    crate::owner::must_own(&config.raw.node.data_directory)?;
-    crate::files::keep_private();
+    crate::owner::ensure_owner(&config.raw.node.data_directory)?;
+    crate::files::restrict_umask();
     let coins = config.raw.coin_configs().into_iter();
     let limits = coins.map(|coin| coin.sections.stratum.connections_max as u64);
     let connections = limits.fold(0, u64::saturating_add);
-    if let Err(allowed) = crate::system::allow_open_files(connections + OTHER_FILES) {
+    if let Err(allowed) = crate::system::raise_open_file_limit(connections + OTHER_FILES) {
         tracing::warn!(
             allowed,
             connections,
@@ -61,7 +61,7 @@ pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<Ex
     let last = LastStop::read(&config.raw.node.data_directory);
     let served = runtime.block_on(async {
         match last.filter(|last| last.is_ledger_wrong) {
-            Some(last) => condemned::show(args, &config, &last).await,
+            Some(last) => diverged::serve_probes(args, &config, &last).await,
             None => serve(args, config, interfere).await,
         }
     });
@@ -70,38 +70,44 @@ pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<Ex
     served
 }
 
-async fn serve(args: &RunArgs, config: Config, interfere: Interfere) -> anyhow::Result<ExitCode> {
-    let mut stop = Stop::listen(args.exit_on_stdin_close)?;
+async fn serve(
+    args: &RunArgs,
+    config: Config,
+    interfere: TestHooksLoader,
+) -> anyhow::Result<ExitCode> {
+    let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
     let node = Node::start(config, interfere()?).await?;
     // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
     // too.
-    let _watched = supervisor::tell_ready();
-    let ended = tokio::select! {
-        () = wind_down(&node, &mut stop) => Ok(()),
+    let _watchdog = supervisor::notify_ready();
+    let result = tokio::select! {
+        () = wait_for_shutdown(&node, &mut stop) => Ok(()),
         reason = node.failed() => {
-            node.leave_word(&reason).await;
-            end_at_once(&reason)
+            node.record_failure(&reason).await;
+            abort_process(&reason)
         }
         served = serve_miners(args, &node) => served,
     };
     node.shutdown().await;
-    ended?;
+    result?;
     tracing::info!("stopped");
     Ok(ExitCode::SUCCESS)
 }
 
 /// Waits for a shutdown request. After a signal, disconnects the miners gracefully, unless a second
 /// signal arrives.
-async fn wind_down(node: &Node, stop: &mut Stop) {
-    let asked = stop.asked().await;
-    supervisor::tell_stopping();
-    match asked {
-        Asked::StdinClosed => tracing::info!(reason = "standard input closed", "stopping"),
-        Asked::BySignal(reason) => {
+async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
+    let request = stop.received().await;
+    supervisor::notify_stopping();
+    match request {
+        ShutdownRequest::StdinClosed => {
+            tracing::info!(reason = "standard input closed", "stopping")
+        }
+        ShutdownRequest::BySignal(reason) => {
             tracing::info!(reason, "stopping; send another signal to stop immediately");
             tokio::select! {
-                () = node.leave() => {}
-                _ = stop.asked() => tracing::info!("stopping immediately"),
+                () = node.drain_for_shutdown() => {}
+                _ = stop.received() => tracing::info!("stopping immediately"),
             }
         }
     }
@@ -110,7 +116,7 @@ async fn wind_down(node: &Node, stop: &mut Stop) {
 /// Aborts the process. A graceful shutdown saves nothing once the disk or the ledger has failed.
 /// The database's threads may also be stuck in a write, and a normal exit would run destructors
 /// while they are still active.
-fn end_at_once(reason: &str) -> ! {
+fn abort_process(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
     // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
     // depend on the system's settings.
@@ -123,16 +129,16 @@ async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
     // A cluster node may wait a long time to be added, so publish its addresses first: they are
     // needed to add it.
     if node.addresses().peer.is_some() {
-        tell_addresses(args, node)?;
+        publish_addresses(args, node)?;
     }
     node.serve().await?;
     loop {
-        tell_addresses(args, node)?;
+        publish_addresses(args, node)?;
         node.addresses_changed().await;
     }
 }
 
-fn tell_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
+fn publish_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
     let addresses = node.addresses();
     tracing::info!(
         stratum = ?addresses.stratum,

@@ -17,11 +17,11 @@ use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::files::{PRIVATE, WholeFile};
+use crate::files::{AtomicFile, PRIVATE};
+use crate::formatting::error_chain;
 use crate::system::now_ms;
-use crate::words::chain_of;
 use collect::{LogSource, collect};
-use redact::Redaction;
+use redact::Redactor;
 
 /// Create a diagnostic archive for support, without secrets
 ///
@@ -61,8 +61,8 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
     let missing = dump.missing().to_vec();
     dump.write(&file, now_ms)?;
     println!("{} contains {}", file.display(), names.join(", "));
-    for one in missing {
-        println!("not collected: {one}");
+    for item in missing {
+        println!("not collected: {item}");
     }
     println!(
         "the archive contains no passwords, keys or tokens, but the log and the change history \
@@ -83,11 +83,11 @@ impl Dump {
         self.files.push((name.to_owned(), content.into()));
     }
 
-    fn add_or_miss<T: Into<Vec<u8>>>(&mut self, name: &str, content: anyhow::Result<T>) {
+    fn try_add<T: Into<Vec<u8>>>(&mut self, name: &str, content: anyhow::Result<T>) {
         match content {
             Ok(content) => self.add(name, content),
             Err(error) => {
-                let reason = chain_of(&error);
+                let reason = error_chain(&error);
                 self.missing.push(format!("{name}: {reason}"));
             }
         }
@@ -95,7 +95,7 @@ impl Dump {
 
     /// Removes secrets from content that may contain them by accident: logs, responses and error
     /// messages.
-    fn scrub(&mut self, redaction: &Redaction) {
+    fn scrub(&mut self, redaction: &Redactor) {
         for (_, content) in &mut self.files {
             *content = redaction.scrub(content);
         }
@@ -115,12 +115,12 @@ impl Dump {
     }
 
     /// Writes the archive to a new file that only its owner can read. Fails if the file exists.
-    fn write(mut self, file: &Path, made_at_ms: u64) -> anyhow::Result<()> {
+    fn write(mut self, file: &Path, created_at_ms: u64) -> anyhow::Result<()> {
         if !self.missing.is_empty() {
             let lines = self.missing.join("\n") + "\n";
             self.add("missing.txt", lines);
         }
-        let opened = WholeFile::new(file, PRIVATE).with_context(|| {
+        let opened = AtomicFile::new(file, PRIVATE).with_context(|| {
             format!("cannot create {} (the file must not exist)", file.display())
         })?;
         let mut archive = tar::Builder::new(GzEncoder::new(opened, Compression::default()));
@@ -128,7 +128,7 @@ impl Dump {
             let mut header = tar::Header::new_gnu();
             header.set_size(content.len() as u64);
             header.set_mode(PRIVATE);
-            header.set_mtime(made_at_ms / 1_000);
+            header.set_mtime(created_at_ms / 1_000);
             let path = format!("raftpool-support/{name}");
             archive.append_data(&mut header, path, content.as_slice())?;
         }

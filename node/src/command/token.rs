@@ -11,7 +11,7 @@ use raftpool_api::paths;
 use serde_json::json;
 
 use super::examples;
-use crate::admin_client::{AdminClient, part_of_path};
+use crate::admin_client::{AdminClient, encode_path_segment};
 use crate::arguments::{OutputFormat, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::system::{now_ms, user_name};
@@ -36,7 +36,7 @@ pub(crate) enum TokenCommand {
     /// options. Creating a token does not restrict access by itself: see `raftpool token require`.
     #[command(alias = "make")]
     #[command(after_help = examples::TOKEN_CREATE)]
-    Create(MakeTokenArgs),
+    Create(CreateTokenArgs),
     /// List the tokens of an address, or all addresses that have or require tokens
     ///
     /// The token itself cannot be shown; the list identifies it by its ID, last four characters and
@@ -52,7 +52,7 @@ pub(crate) enum TokenCommand {
 
 /// For which address, and for whom.
 #[derive(Debug, Args)]
-pub(crate) struct MakeTokenArgs {
+pub(crate) struct CreateTokenArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// Mining address
@@ -109,7 +109,7 @@ pub(super) async fn execute(
     option: &CoinOption,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        TokenCommand::Create(args) => make(args, option).await?,
+        TokenCommand::Create(args) => create(args, option).await?,
         TokenCommand::List(args) => list::execute(args, option).await?,
         TokenCommand::Revoke(args) => revoke(args, option).await?,
         TokenCommand::Require(args) => require(args, option).await?,
@@ -118,30 +118,30 @@ pub(super) async fn execute(
 }
 
 /// Creates a token. Only the token is printed to standard output, so that scripts can capture it.
-async fn make(args: &MakeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let end_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
+    let expiry_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
     let request = MakeTokenRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "token created"),
         address: args.address.clone(),
         label: args.label.clone(),
         worker: args.worker.clone(),
-        expires_at_ms: args.days.map(end_ms),
+        expires_at_ms: args.days.map(expiry_ms),
     };
-    let made = client.post(paths::MAKE_TOKEN, &request).await?;
+    let created = client.post(paths::MAKE_TOKEN, &request).await?;
     if args.output == OutputFormat::Json {
-        println!("{:#}", json!(made));
+        println!("{:#}", json!(created));
         return Ok(());
     }
-    eprintln!("created token {} for {}; it cannot be shown again:", made.id, made.address);
-    println!("{}", made.token);
+    eprintln!("created token {} for {}; it cannot be shown again:", created.id, created.address);
+    println!("{}", created.token);
     Ok(())
 }
 
 async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let request = RevokeTokenRequest {
         author: user_name(),
@@ -158,10 +158,10 @@ async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<(
 }
 
 async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let present = paths::TOKENS.of(&part_of_path(&args.address));
-    let present = client.get(present).await?.value;
+    let existing = paths::TOKENS.with_segment(&encode_path_segment(&args.address));
+    let existing = client.get(existing).await?.value;
     let request = RequireTokenRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "token requirement changed"),
@@ -175,7 +175,7 @@ async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result
         return Ok(());
     }
     println!("{address} requires a token as of log index {index}");
-    if present.items.iter().all(|token| token.is_expired) {
+    if existing.items.iter().all(|token| token.is_expired) {
         println!("the address has no valid token: no miner can mine to it until you create one");
     }
     Ok(())

@@ -96,13 +96,13 @@ impl PanelSection {
 impl RawConfig {
     /// Returns the base URL of links in notifications, without a trailing slash.
     pub fn site_url(&self) -> Option<String> {
-        let own = self.accounts.as_ref().and_then(|own| own.url.as_ref());
-        let url = own.or(self.public.api_url.as_ref())?;
+        let accounts = self.accounts.as_ref().and_then(|accounts| accounts.url.as_ref());
+        let url = accounts.or(self.public.api_url.as_ref())?;
         Some(url.trim_end_matches('/').to_owned())
     }
 
     pub(super) fn check_accounts(&self) -> Result<(), ConfigError> {
-        if let Some(url) = self.accounts.as_ref().and_then(|own| own.url.as_ref()) {
+        if let Some(url) = self.accounts.as_ref().and_then(|accounts| accounts.url.as_ref()) {
             check_url("accounts.url", url, None)?;
             require(
                 url.starts_with("http") && !url.contains(['?', '#']),
@@ -112,7 +112,7 @@ impl RawConfig {
                 ),
             )?;
         }
-        let nice = self.accounts.as_ref().map_or(0, |own| own.hashing_nice);
+        let nice = self.accounts.as_ref().map_or(0, |accounts| accounts.hashing_nice);
         let problem = format!("{nice} exceeds the maximum of {NICE_MAX}");
         require(nice <= NICE_MAX, "accounts.hashing_nice", problem)?;
         let Some(panel) = &self.panel else {
@@ -129,35 +129,37 @@ impl RawConfig {
     }
 
     /// Returns warnings about valid settings that leave an account feature unusable.
-    pub(crate) fn doubts_about_accounts(&self) -> Vec<String> {
-        let (notices, api) = (&self.notices, &self.api);
-        let has_way = notices.mail.is_some() || notices.sms.is_some() || notices.telegram.is_some();
-        let is_on = self.accounts.is_some();
+    pub(crate) fn account_warnings(&self) -> Vec<String> {
+        let (notifications, api) = (&self.notices, &self.api);
+        let has_transport = notifications.mail.is_some()
+            || notifications.sms.is_some()
+            || notifications.telegram.is_some();
+        let has_accounts = self.accounts.is_some();
         let is_plain = api.tls.is_none() && api.proxied_from.is_empty();
         let has_path = |url: &str| url.trim_end_matches('/').matches('/').count() > 2;
-        let doubts = [
+        let checks = [
             (
                 self.site_url().is_some_and(|url| has_path(&url)),
                 "accounts.url, public.api_url: the site cannot be served from a subpath (browsers \
                  show an empty page); use a dedicated host name",
             ),
             (
-                has_way && !is_on,
+                has_transport && !has_accounts,
                 "notifications: nothing is sent without an [accounts] section, because \
                  notifications are delivered to accounts",
             ),
             (
-                is_on && self.site_url().is_none(),
+                has_accounts && self.site_url().is_none(),
                 "accounts.url: not set, so notifications contain no links and password reset by \
                  email is unavailable",
             ),
             (
-                is_on && is_plain && !api.listen.ip().is_loopback(),
+                has_accounts && is_plain && !api.listen.ip().is_loopback(),
                 "accounts: login from other hosts requires [api.tls] or api.proxied_from",
             ),
         ];
-        let standing = doubts.into_iter().filter(|(stands, _)| *stands);
-        let standing = standing.map(|(_, doubt)| doubt.to_owned());
-        standing.chain(self.doubts_about_secret_files()).collect()
+        let active = checks.into_iter().filter(|(applies, _)| *applies);
+        let active = active.map(|(_, warning)| warning.to_owned());
+        active.chain(self.secret_file_warnings()).collect()
     }
 }

@@ -42,7 +42,7 @@ pub struct AcmeSection {
     pub directory: String,
     /// Challenge type. With "http" (HTTP-01), every node must be reachable on port 80. With "dns"
     /// (DNS-01), the name servers configured in `[dns]` respond to the challenge.
-    #[serde(default, deserialize_with = "forms::word", rename = "challenge")]
+    #[serde(default, deserialize_with = "forms::case_insensitive", rename = "challenge")]
     pub proof: Proof,
     /// PEM file with the CA certificates to trust when connecting to the ACME directory. Defaults
     /// to the system trust store.
@@ -88,9 +88,9 @@ impl AcmeSection {
                 "api.tls.acme.names",
                 format!("invalid name `{name}`: expected a domain name such as \"pool.example\""),
             )?;
-            let is_ours = zone.is_some_and(|zone| is_within(bare, zone));
+            let is_in_zone = zone.is_some_and(|zone| is_within(bare, zone));
             require(
-                self.proof == Proof::Http || is_ours,
+                self.proof == Proof::Http || is_in_zone,
                 "api.tls.acme.challenge",
                 format!("the \"dns\" challenge requires {name} to be within this node's dns.zone"),
             )?;
@@ -102,6 +102,6 @@ impl AcmeSection {
 fn is_within(name: &str, zone: &str) -> bool {
     let (name, zone) = (name.to_lowercase(), zone.to_lowercase());
     let zone = zone.trim_end_matches('.');
-    let above = name.strip_suffix(zone);
-    above.is_some_and(|above| above.is_empty() || above.ends_with('.'))
+    let prefix = name.strip_suffix(zone);
+    prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
 }

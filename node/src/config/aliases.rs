@@ -24,7 +24,7 @@ pub(super) const ALIASES: [(&str, &str, &str); 11] = [
 /// A table that sets one key under both of its names.
 pub(super) struct Conflict {
     /// Byte offset of the alias.
-    pub(super) place: usize,
+    pub(super) offset: usize,
     pub(super) message: String,
 }
 
@@ -38,24 +38,24 @@ pub(super) fn dotted(section: &str, name: &str) -> String {
 
 /// Returns the aliases in one section, each with its current name. `[coins.NAME.SECTION]` has the
 /// same aliases as `[SECTION]`.
-fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let of_coin = section.strip_prefix("coins.");
-    let of_coin = of_coin.and_then(|rest| rest.split_once('.'));
-    let section = of_coin.map_or(section, |(_, section)| section);
-    let aliases = ALIASES.into_iter().filter(move |(of, ..)| *of == section);
+fn aliases_in(section: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let coin_section = section.strip_prefix("coins.");
+    let coin_section = coin_section.and_then(|rest| rest.split_once('.'));
+    let section = coin_section.map_or(section, |(_, section)| section);
+    let aliases = ALIASES.into_iter().filter(move |(parent, ..)| *parent == section);
     aliases.map(|(_, alias, current)| (alias, current))
 }
 
 /// Returns the alias of a key or subsection, if it has one.
 pub(super) fn alias_of(section: &str, name: &str) -> Option<&'static str> {
-    of_section(section).find_map(|(alias, current)| (current == name).then_some(alias))
+    aliases_in(section).find_map(|(alias, current)| (current == name).then_some(alias))
 }
 
 /// Replaces the aliases in a path of sections and a key.
 pub(super) fn current_path<'a>(path: impl IntoIterator<Item = &'a str>) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for name in path {
-        let found = of_section(&names.join(".")).find(|(alias, _)| *alias == name);
+        let found = aliases_in(&names.join(".")).find(|(alias, _)| *alias == name);
         names.push(found.map_or(name, |(_, current)| current).to_owned());
     }
     names
@@ -64,14 +64,14 @@ pub(super) fn current_path<'a>(path: impl IntoIterator<Item = &'a str>) -> Vec<S
 /// Replaces the aliases in `table`, whose path is `section`, and in its subsections. Keys keep
 /// their spans, so later errors still point at the right line.
 pub(super) fn rename(table: &mut DeTable<'_>, section: &str) -> Result<(), Conflict> {
-    for (alias, current) in of_section(section) {
+    for (alias, current) in aliases_in(section) {
         let Some((key, value)) = table.remove_entry(alias) else {
             continue;
         };
         if table.contains_key(current) {
             let (alias, current) = (dotted(section, alias), dotted(section, current));
             return Err(Conflict {
-                place: key.span().start,
+                offset: key.span().start,
                 message: format!(
                     "`{alias}` is an alias of `{current}`, and both are set; use only `{current}`"
                 ),

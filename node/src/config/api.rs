@@ -81,8 +81,8 @@ impl ApiTlsSection {
     /// Returns the certificate and key paths. With ACME, both are [`CERTIFICATE_FILE`] in
     /// `data_directory`.
     pub(crate) fn files(&self, data_directory: &Path) -> [PathBuf; 2] {
-        let own = || data_directory.join(CERTIFICATE_FILE);
-        [&self.certificate, &self.key].map(|file| file.clone().unwrap_or_else(own))
+        let acme_file = || data_directory.join(CERTIFICATE_FILE);
+        [&self.certificate, &self.key].map(|file| file.clone().unwrap_or_else(acme_file))
     }
 
     fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
@@ -141,7 +141,7 @@ impl Default for ApiSection {
 
 impl ApiSection {
     pub fn to_config(&self) -> ApiConfig {
-        let usual = ApiConfig::new(self.listen);
+        let defaults = ApiConfig::new(self.listen);
         ApiConfig {
             listen_also: self.listen_also.clone(),
             cors_origins: self.cors_origins.clone(),
@@ -150,9 +150,9 @@ impl ApiSection {
             event_streams_max: self.event_streams_max,
             event_streams_per_ip_max: self.event_streams_per_ip_max,
             // Each event stream occupies a connection, and other requests need connections too.
-            connections_max: usual.connections_max + self.event_streams_max,
-            connections_per_ip_max: usual.connections_per_ip_max + self.event_streams_per_ip_max,
-            ..usual
+            connections_max: defaults.connections_max + self.event_streams_max,
+            connections_per_ip_max: defaults.connections_per_ip_max + self.event_streams_per_ip_max,
+            ..defaults
         }
     }
 

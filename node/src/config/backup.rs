@@ -61,9 +61,9 @@ impl BackupSection {
             "backup.interval_ms",
             "must be at least 1000 (1 second)".into(),
         )?;
-        let words = &self.copy_command;
+        let args = &self.copy_command;
         require(
-            words.is_empty() || words.iter().skip(1).any(|word| word.contains("{path}")),
+            args.is_empty() || args.iter().skip(1).any(|arg| arg.contains("{path}")),
             "backup.copy_command",
             "one argument must contain `{path}`, the placeholder for the backup's directory".into(),
         )?;

@@ -5,8 +5,8 @@ use raftpool_ledger::coin::{CoinParams, Currency};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::coins::{OPTIONAL_SECTIONS, kind_of_section};
-use super::document::{at, moved};
+use super::coins::{OPTIONAL_SECTIONS, section_kind};
+use super::document::{spanned_at, with_offset};
 
 /// Adds each coin's defaults to its section. An error includes the byte offset of the coin's name.
 pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
@@ -14,10 +14,10 @@ pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
         return Ok(());
     };
     for (name, sections) in coins.iter_mut() {
-        let place = name.span().start;
-        let kind = kind_of_section(name.get_ref()).map_err(|message| (place, message))?;
+        let offset = name.span().start;
+        let kind = section_kind(name.get_ref()).map_err(|message| (offset, message))?;
         let defaults = DeTable::parse(kind.defaults());
-        let defaults = defaults.map_err(|error| (place, error.message().to_owned()))?;
+        let defaults = defaults.map_err(|error| (offset, error.message().to_owned()))?;
         if let DeValue::Table(sections) = sections.get_mut() {
             let mut defaults = defaults.into_inner();
             for optional in OPTIONAL_SECTIONS {
@@ -25,7 +25,7 @@ pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
                     defaults.remove(optional);
                 }
             }
-            merge(sections, defaults, place);
+            merge(sections, defaults, offset);
         }
     }
     Ok(())
@@ -40,11 +40,11 @@ pub(super) fn currency_in(sections: &[String]) -> Currency {
 }
 
 /// Returns the currency of the value that starts at this byte offset in the file.
-pub(super) fn currency_at(text: &str, place: usize) -> Currency {
+pub(super) fn currency_at(text: &str, offset: usize) -> Currency {
     let (document, _) = DeTable::parse_recoverable(text);
     if let Some(DeValue::Table(coins)) = document.get_ref().get("coins").map(Spanned::get_ref) {
         for (name, sections) in coins.iter() {
-            if has_value_at(sections, place) {
+            if has_value_at(sections, offset) {
                 return currency_of(name.get_ref());
             }
         }
@@ -57,23 +57,23 @@ fn currency_of(name: &str) -> Currency {
     kind.coin().params.currency
 }
 
-fn has_value_at(value: &Spanned<DeValue<'_>>, place: usize) -> bool {
+fn has_value_at(value: &Spanned<DeValue<'_>>, offset: usize) -> bool {
     match value.get_ref() {
-        DeValue::Table(table) => table.iter().any(|(_, value)| has_value_at(value, place)),
-        _ => value.span().contains(&place),
+        DeValue::Table(table) => table.iter().any(|(_, value)| has_value_at(value, offset)),
+        _ => value.span().contains(&offset),
     }
 }
 
-fn merge<'t>(table: &mut DeTable<'t>, defaults: DeTable<'t>, place: usize) {
+fn merge<'t>(table: &mut DeTable<'t>, defaults: DeTable<'t>, offset: usize) {
     for (key, default) in defaults {
         let (key, default) = (key.into_inner(), default.into_inner());
         let name: &str = &key;
         if !table.contains_key(name) {
-            table.insert(at(place, key), at(place, moved(default, place)));
+            table.insert(spanned_at(offset, key), spanned_at(offset, with_offset(default, offset)));
         } else if let Some(DeValue::Table(inner)) = table.get_mut(name).map(Spanned::get_mut)
             && let DeValue::Table(defaults) = default
         {
-            merge(inner, defaults, place);
+            merge(inner, defaults, offset);
         }
     }
 }

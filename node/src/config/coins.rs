@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use raftpool_api::dto::settings::SettingsSection;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::Settings;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -86,7 +86,7 @@ impl Config {
             coin.name == name || coin.params.currency.symbol().eq_ignore_ascii_case(&name)
         };
         let coin = coins::all().find(is_named).map(|kind| kind.coin());
-        let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown(&name)))?;
+        let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown_coin_message(&name)))?;
         let mut configured = self.coins().into_iter();
         let found = configured.find(|config| config.kind.coin() == coin);
         let key = format!("coins.{}", coin.name);
@@ -136,8 +136,8 @@ impl RawConfig {
     /// Normalizes each coin's network and address to the form that the ledger stores.
     pub(super) fn normalize_coins(&mut self) -> Result<(), ConfigError> {
         for (name, sections) in &mut self.coins {
-            let kind = kind_of_section(name).map_err(|it| ConfigError::value("coins", it))?;
-            normalize(kind, sections).map_err(|error| in_section(kind, error))?;
+            let kind = section_kind(name).map_err(|it| ConfigError::value("coins", it))?;
+            normalize(kind, sections).map_err(|error| qualify_error(kind, error))?;
         }
         Ok(())
     }
@@ -197,12 +197,12 @@ impl CoinConfig {
             return Ok(None);
         };
         let password = wallet.read_password();
-        password.map_err(|error| in_section(self.kind, error))
+        password.map_err(|error| qualify_error(self.kind, error))
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         let checked = self.check_sections();
-        checked.map_err(|error| in_section(self.kind, error))?;
+        checked.map_err(|error| qualify_error(self.kind, error))?;
         self.ledger_settings().map(drop)
     }
 
@@ -234,18 +234,18 @@ impl CoinConfig {
 }
 
 /// Returns the coin that `[coins.NAME]` configures.
-pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, String> {
+pub(super) fn section_kind(name: &str) -> Result<&'static dyn CoinKind, String> {
     match coins::find(name) {
         Some(kind) if kind.coin().params.id.is_default() => Err(format!(
             "[coins.{name}] is not allowed: the top-level sections configure this coin"
         )),
         Some(kind) => Ok(kind),
-        None => Err(unknown(name)),
+        None => Err(unknown_coin_message(name)),
     }
 }
 
 /// Prefixes the key of an error with the coin's section.
-pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
+pub(super) fn qualify_error(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
     match error {
         ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
         ConfigError::Secret { key, path, source } => {
@@ -295,7 +295,7 @@ fn full_key(kind: &dyn CoinKind, key: &str) -> String {
     }
 }
 
-fn unknown(name: &str) -> String {
+fn unknown_coin_message(name: &str) -> String {
     let names: Vec<_> = coins::all().map(|kind| kind.coin().name.as_str()).collect();
     let names = names.join(", ");
     format!("unknown coin `{name}`: this version supports {names}")

@@ -42,7 +42,7 @@ pub struct DnsSection {
     /// Rate limit for UDP responses to one network (an IPv4 /24 or IPv6 /56), per second. Clients
     /// above the limit must use TCP.
     #[serde(
-        default = "DnsSection::default_answers_per_second_max",
+        default = "DnsSection::default_responses_per_second_max",
         rename = "responses_per_second_max"
     )]
     pub answers_per_second_max: NonZeroU32,
@@ -65,7 +65,7 @@ impl DnsSection {
         20
     }
 
-    fn default_answers_per_second_max() -> NonZeroU32 {
+    fn default_responses_per_second_max() -> NonZeroU32 {
         const { NonZeroU32::new(50).expect("50 is not 0") }
     }
 

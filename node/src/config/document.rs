@@ -15,147 +15,147 @@ use super::sections::RawConfig;
 use super::{aliases, coin_defaults};
 
 /// A parse error and its source.
-pub(super) enum Mistake {
+pub(super) enum ParseError {
     /// An error in the file. The message includes the line and column.
     InFile(String),
     /// An error in an environment variable.
-    InVariable {
-        variable: String,
-        message: String,
-    },
+    InVariable { variable: String, message: String },
 }
 
 /// Deserializes the sections. Overrides take precedence over the file.
-pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Mistake> {
+pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, ParseError> {
     check_distinct(overrides)?;
     // A value such as 3 is parsed as a number first, and retried as a string if the key rejects it.
-    let mut are_texts = vec![false; overrides.len()];
-    let mut as_other = None;
+    let mut as_string = vec![false; overrides.len()];
+    let mut typed_error = None;
     loop {
-        let mut document = DeTable::parse(text).map_err(|error| in_file(text, &error))?;
+        let mut document = DeTable::parse(text).map_err(|error| file_error(text, &error))?;
         aliases::rename(document.get_mut(), "").map_err(|conflict| {
-            let place = place_of(text, conflict.place);
-            Mistake::InFile(format!("{place}: {}", conflict.message))
+            let offset = line_and_column(text, conflict.offset);
+            ParseError::InFile(format!("{offset}: {}", conflict.message))
         })?;
-        for (number, one) in overrides.iter().enumerate() {
-            let place = text.len() + 1 + number;
-            put(document.get_mut(), one, are_texts[number], place)?;
+        for (number, entry) in overrides.iter().enumerate() {
+            let offset = text.len() + 1 + number;
+            apply_override(document.get_mut(), entry, as_string[number], offset)?;
         }
-        coin_defaults::add(document.get_mut()).map_err(|(place, message)| {
-            let number = place.checked_sub(text.len() + 1);
+        coin_defaults::add(document.get_mut()).map_err(|(offset, message)| {
+            let number = offset.checked_sub(text.len() + 1);
             match number.and_then(|number| overrides.get(number)) {
-                Some(one) => one.mistake(message),
-                None => Mistake::InFile(format!("{}: {message}", place_of(text, place))),
+                Some(entry) => entry.error(message),
+                None => ParseError::InFile(format!("{}: {message}", line_and_column(text, offset))),
             }
         })?;
         let error = match RawConfig::deserialize(Deserializer::from(document)) {
             Ok(sections) => return Ok(sections),
             Err(error) => error,
         };
-        let place = error.span().map(|span| span.start);
-        let number = place.and_then(|place| place.checked_sub(text.len() + 1));
-        let Some((number, one)) = number.and_then(|number| Some((number, overrides.get(number)?)))
+        let offset = error.span().map(|span| span.start);
+        let number = offset.and_then(|offset| offset.checked_sub(text.len() + 1));
+        let Some((number, entry)) =
+            number.and_then(|number| Some((number, overrides.get(number)?)))
         else {
-            return Err(in_file(text, &error));
+            return Err(file_error(text, &error));
         };
-        if !are_texts[number] {
-            are_texts[number] = true;
-            as_other = Some((number, error));
+        if !as_string[number] {
+            as_string[number] = true;
+            typed_error = Some((number, error));
             continue;
         }
-        let first = as_other.filter(|(of, _)| *of == number);
+        let first = typed_error.filter(|(index, _)| *index == number);
         let error = first.map_or(error, |(_, error)| error);
-        let reason = with_nearest_name(error.message());
-        let (sections, key) = one.path()?;
+        let reason = with_suggestion(error.message());
+        let (sections, key) = entry.path()?;
         let currency = coin_defaults::currency_in(sections);
-        return Err(one.mistake(with_unit(reason, key, currency)));
+        return Err(entry.error(with_unit_hint(reason, key, currency)));
     }
 }
 
 /// Inserts a variable's value at its key.
-fn put<'t>(
+fn apply_override<'t>(
     document: &mut DeTable<'t>,
-    one: &'t Override,
-    is_text: bool,
-    place: usize,
-) -> Result<(), Mistake> {
-    let (sections, key) = one.path()?;
+    entry: &'t Override,
+    as_string: bool,
+    offset: usize,
+) -> Result<(), ParseError> {
+    let (sections, key) = entry.path()?;
     let mut table = document;
     for section in sections.iter().map(String::as_str) {
         if !table.contains_key(section) {
             let empty = DeValue::Table(DeTable::new());
-            table.insert(at(place, section.into()), at(place, empty));
+            table.insert(spanned_at(offset, section.into()), spanned_at(offset, empty));
         }
         let Some(DeValue::Table(inner)) = table.get_mut(section).map(Spanned::get_mut) else {
-            return Err(one.mistake(format!("`{section}` is not a section")));
+            return Err(entry.error(format!("`{section}` is not a section")));
         };
         table = inner;
     }
-    let mut value = match is_text {
-        true => DeValue::String(one.value.as_str().into()),
-        false => one.typed_value(),
+    let mut value = match as_string {
+        true => DeValue::String(entry.value.as_str().into()),
+        false => entry.typed_value(),
     };
     if let DeValue::Table(inner) = &mut value {
         let section = aliases::dotted(&sections.join("."), key);
-        aliases::rename(inner, &section).map_err(|conflict| one.mistake(conflict.message))?;
+        aliases::rename(inner, &section).map_err(|conflict| entry.error(conflict.message))?;
     }
     table.remove(key);
-    table.insert(at(place, key.into()), at(place, moved(value, place)));
+    table.insert(spanned_at(offset, key.into()), spanned_at(offset, with_offset(value, offset)));
     Ok(())
 }
 
-pub(super) fn at<T>(place: usize, value: T) -> Spanned<T> {
-    Spanned::new(place..place, value)
+pub(super) fn spanned_at<T>(offset: usize, value: T) -> Spanned<T> {
+    Spanned::new(offset..offset, value)
 }
 
 /// Sets the spans of all nested keys and values to `offset`.
-pub(super) fn moved(value: DeValue<'_>, place: usize) -> DeValue<'_> {
+pub(super) fn with_offset(value: DeValue<'_>, offset: usize) -> DeValue<'_> {
     match value {
         DeValue::Array(values) => {
             let values = values.into_iter();
-            let values = values.map(|value| at(place, moved(value.into_inner(), place)));
+            let values =
+                values.map(|value| spanned_at(offset, with_offset(value.into_inner(), offset)));
             DeValue::Array(values.collect())
         }
         DeValue::Table(table) => {
-            let mut there = DeTable::new();
+            let mut relocated = DeTable::new();
             for (key, value) in table {
-                let value = moved(value.into_inner(), place);
-                there.insert(at(place, key.into_inner()), at(place, value));
+                let value = with_offset(value.into_inner(), offset);
+                relocated.insert(spanned_at(offset, key.into_inner()), spanned_at(offset, value));
             }
-            DeValue::Table(there)
+            DeValue::Table(relocated)
         }
         value => value,
     }
 }
 
-fn in_file(text: &str, error: &Error) -> Mistake {
-    let reason = with_nearest_name(error.message());
+fn file_error(text: &str, error: &Error) -> ParseError {
+    let reason = with_suggestion(error.message());
     let Some(span) = error.span() else {
-        return Mistake::InFile(reason);
+        return ParseError::InFile(reason);
     };
     let before_value = text.get(..span.start).unwrap_or_default().trim_end();
     let reason = match before_value.strip_suffix('=') {
         Some(key) => {
             let currency = coin_defaults::currency_at(text, span.start);
-            with_unit(reason, key.trim_end(), currency)
+            with_unit_hint(reason, key.trim_end(), currency)
         }
         None => reason,
     };
     // The parser may report the position just after the offending character.
     let before = text.get(..span.start).and_then(|text| text.char_indices().next_back());
-    let places = [Some(span.start), before.map(|(place, _)| place)];
-    let mut strangers = places.into_iter().flatten().map(|place| (place, stranger_at(text, place)));
-    let found = strangers.find_map(|(place, stranger)| Some((place, stranger?)));
-    let (place, reason) = match found {
-        Some((place, stranger)) => (place, format!("{stranger}; {reason}")),
+    let offsets = [Some(span.start), before.map(|(offset, _)| offset)];
+    let mut hints =
+        offsets.into_iter().flatten().map(|offset| (offset, lookalike_hint(text, offset)));
+    let found = hints.find_map(|(offset, hint)| Some((offset, hint?)));
+    let (offset, reason) = match found {
+        Some((offset, hint)) => (offset, format!("{hint}; {reason}")),
         None => (span.start, reason),
     };
-    Mistake::InFile(format!("{}: {reason}", place_of(text, place)))
+    ParseError::InFile(format!("{}: {reason}", line_and_column(text, offset)))
 }
 
 /// Adds a hint about the unit if the key expects an integer in some unit. Only the suffix of `key`
 /// matters.
-fn with_unit(reason: String, key: &str, currency: Currency) -> String {
+fn with_unit_hint(reason: String, key: &str, currency: Currency) -> String {
     let quarter = currency.one_atomic() / 4;
     let atomic = format!("atomic units: {quarter} for {}", currency.amount(quarter));
     let units = [
@@ -165,14 +165,14 @@ fn with_unit(reason: String, key: &str, currency: Currency) -> String {
         ("_milli", "thousandths: 1500 for 1.5"),
         ("_bytes", "bytes: 1048576 for 1 MiB"),
     ];
-    match units.iter().find(|(ending, _)| key.ends_with(ending)) {
+    match units.iter().find(|(suffix, _)| key.ends_with(suffix)) {
         Some((_, unit)) => format!("{reason}; use a whole number of {unit}"),
         None => reason,
     }
 }
 
 /// Formats the line and column of a byte offset.
-pub(super) fn place_of(text: &str, byte: usize) -> String {
+pub(super) fn line_and_column(text: &str, byte: usize) -> String {
     let before = text.get(..byte).unwrap_or(text);
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
@@ -181,7 +181,7 @@ pub(super) fn place_of(text: &str, byte: usize) -> String {
 
 /// Returns a hint if the character at this offset is invisible or only resembles TOML syntax. Word
 /// processors, chat apps and web pages insert such characters.
-fn stranger_at(text: &str, byte: usize) -> Option<String> {
+fn lookalike_hint(text: &str, byte: usize) -> Option<String> {
     let character = text.get(byte..)?.chars().next()?;
     let code = u32::from(character);
     match character {
@@ -199,7 +199,7 @@ fn stranger_at(text: &str, byte: usize) -> Option<String> {
 
 /// Rewrites serde's "unknown field `x`, expected one of `a`, `b`" to suggest the closest valid
 /// name.
-fn with_nearest_name(message: &str) -> String {
+fn with_suggestion(message: &str) -> String {
     let message = message.trim();
     let Some(rest) = message.strip_prefix("unknown field `") else {
         return message.to_owned();

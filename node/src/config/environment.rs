@@ -2,7 +2,7 @@
 
 use toml::de::DeValue;
 
-use super::document::Mistake;
+use super::document::ParseError;
 use super::{ConfigError, aliases};
 
 const PREFIX: &str = "RAFTPOOL__";
@@ -49,13 +49,13 @@ pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>)
 
 /// Fails if two variables set the same key under its current name and its alias. `overrides` must
 /// be sorted.
-pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
-    for (one, next) in overrides.iter().zip(overrides.iter().skip(1)) {
-        if one.names == next.names && !one.variable.eq_ignore_ascii_case(&next.variable) {
-            return Err(one.mistake(format!(
+pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), ParseError> {
+    for (entry, next) in overrides.iter().zip(overrides.iter().skip(1)) {
+        if entry.names == next.names && !entry.variable.eq_ignore_ascii_case(&next.variable) {
+            return Err(entry.error(format!(
                 "{} also sets `{}`; use only one of them",
                 next.variable,
-                one.names.join(".")
+                entry.names.join(".")
             )));
         }
     }
@@ -64,15 +64,15 @@ pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
 
 impl Override {
     /// Returns the sections, outermost first, and the key.
-    pub(super) fn path(&self) -> Result<(&[String], &str), Mistake> {
+    pub(super) fn path(&self) -> Result<(&[String], &str), ParseError> {
         match self.names.split_last() {
             Some((key, sections)) if !sections.is_empty() && !key.is_empty() => Ok((sections, key)),
-            _ => Err(self.mistake(format!("invalid name: expected {PREFIX}SECTION__KEY"))),
+            _ => Err(self.error(format!("invalid name: expected {PREFIX}SECTION__KEY"))),
         }
     }
 
     /// Returns whether this variable overrides `key`, which is a full dotted path.
-    pub(super) fn is_of(&self, key: &str) -> bool {
+    pub(super) fn sets_key(&self, key: &str) -> bool {
         key.split('.').eq(&self.names)
     }
 
@@ -90,7 +90,7 @@ impl Override {
     }
 
     /// Creates an error attributed to this variable.
-    pub(super) fn mistake(&self, message: String) -> Mistake {
-        Mistake::InVariable { variable: self.variable.clone(), message }
+    pub(super) fn error(&self, message: String) -> ParseError {
+        ParseError::InVariable { variable: self.variable.clone(), message }
     }
 }

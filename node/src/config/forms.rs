@@ -6,39 +6,39 @@ use std::fmt::{self, Formatter};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use ipnet::IpNet;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use serde::Deserialize;
 use serde::de::{
     self, DeserializeSeed, Deserializer, IntoDeserializer, MapAccess, SeqAccess, Visitor,
 };
 
 /// A visitor that parses a string with a function, so that errors carry their position in the file.
-struct Text<T> {
-    wanted: &'static str,
-    read: fn(&str) -> Result<T, String>,
+struct StringParser<T> {
+    expected: &'static str,
+    parse: fn(&str) -> Result<T, String>,
 }
 
-impl<T> Clone for Text<T> {
+impl<T> Clone for StringParser<T> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<T> Copy for Text<T> {}
+impl<T> Copy for StringParser<T> {}
 
-impl<'de, T> Visitor<'de> for Text<T> {
+impl<'de, T> Visitor<'de> for StringParser<T> {
     type Value = T;
 
     fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.wanted)
+        formatter.write_str(self.expected)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<T, E> {
-        (self.read)(trimmed(text)).map_err(E::custom)
+        (self.parse)(trimmed(text)).map_err(E::custom)
     }
 }
 
-impl<'de, T> DeserializeSeed<'de> for Text<T> {
+impl<'de, T> DeserializeSeed<'de> for StringParser<T> {
     type Value = T;
 
     fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<T, D::Error> {
@@ -49,14 +49,14 @@ impl<'de, T> DeserializeSeed<'de> for Text<T> {
 /// A visitor for a list of strings. A single string is accepted as a list of one or, with
 /// `splits_on_commas`, as a comma-separated list.
 struct List<T> {
-    of: Text<T>,
-    has_commas: bool,
+    of: StringParser<T>,
+    splits_on_commas: bool,
 }
 
 impl<T> List<T> {
-    const fn of(of: Text<T>) -> Self {
-        let has_commas = true;
-        Self { of, has_commas }
+    const fn of(of: StringParser<T>) -> Self {
+        let splits_on_commas = true;
+        Self { of, splits_on_commas }
     }
 }
 
@@ -64,11 +64,11 @@ impl<'de, T> Visitor<'de> for List<T> {
     type Value = Vec<T>;
 
     fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        write!(formatter, "an array in which each element is {}", self.of.wanted)
+        write!(formatter, "an array in which each element is {}", self.of.expected)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Vec<T>, E> {
-        if !self.has_commas {
+        if !self.splits_on_commas {
             return Ok(vec![self.of.visit_str(text)?]);
         }
         let parts = text.split(',');
@@ -84,24 +84,26 @@ impl<'de, T> Visitor<'de> for List<T> {
     }
 }
 
-const ADDRESS: Text<SocketAddr> =
-    Text { wanted: "a listen address such as \"127.0.0.1:8000\"", read: listen_address };
+const ADDRESS: StringParser<SocketAddr> =
+    StringParser { expected: "a listen address such as \"127.0.0.1:8000\"", parse: listen_address };
 
-const URL: Text<String> =
-    Text { wanted: "a URL such as \"http://127.0.0.1:8080\"", read: |text| Ok(with_scheme(text)) };
+const URL: StringParser<String> = StringParser {
+    expected: "a URL such as \"http://127.0.0.1:8080\"",
+    parse: |text| Ok(with_scheme(text)),
+};
 
-const IP: Text<IpAddr> = Text {
-    wanted: "an IP address",
-    read: |text| {
+const IP: StringParser<IpAddr> = StringParser {
+    expected: "an IP address",
+    parse: |text| {
         let no_ip =
             |_| format!("invalid IP address `{text}`: expected an address such as \"192.0.2.1\"");
         text.parse().map_err(no_ip)
     },
 };
 
-const NETWORK: Text<IpNet> = Text {
-    wanted: "a network such as \"10.0.0.0/8\", or an IP address",
-    read: |text| {
+const NETWORK: StringParser<IpNet> = StringParser {
+    expected: "a network such as \"10.0.0.0/8\", or an IP address",
+    parse: |text| {
         if let Ok(ip) = text.parse::<IpAddr>() {
             return Ok(ip.into());
         }
@@ -112,10 +114,13 @@ const NETWORK: Text<IpNet> = Text {
     },
 };
 
-const WORDS: Text<String> = Text { wanted: "a string", read: |text| Ok(text.to_owned()) };
+const STRING: StringParser<String> =
+    StringParser { expected: "a string", parse: |text| Ok(text.to_owned()) };
 
-const HOST: Text<String> =
-    Text { wanted: "a host name or an IP address", read: |text| Ok(host_of(text).to_owned()) };
+const HOST: StringParser<String> = StringParser {
+    expected: "a host name or an IP address",
+    parse: |text| Ok(host_of(text).to_owned()),
+};
 
 /// Deserializes a listen address.
 pub(super) fn address<'de, D: Deserializer<'de>>(value: D) -> Result<SocketAddr, D::Error> {
@@ -144,7 +149,7 @@ pub(super) fn networks<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<IpNet>
 
 /// Deserializes a list of strings.
 pub(super) fn texts<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
-    value.deserialize_any(List::of(WORDS))
+    value.deserialize_any(List::of(STRING))
 }
 
 /// Deserializes a host name or IP address, stripping any scheme, port or trailing slash.
@@ -163,7 +168,7 @@ pub(super) fn ips_by_name<'de, D: Deserializer<'de>>(
 pub(super) fn texts_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<String>>, D::Error> {
-    lists_by_name(value, || List { of: WORDS, has_commas: false })
+    lists_by_name(value, || List { of: STRING, splits_on_commas: false })
 }
 
 fn lists_by_name<'de, T, D: Deserializer<'de>>(
@@ -200,7 +205,7 @@ impl<'de, T> DeserializeSeed<'de> for List<T> {
 }
 
 /// Deserializes an enum variant in any letter case.
-pub(crate) fn word<'de, D, T>(value: D) -> Result<T, D::Error>
+pub(crate) fn case_insensitive<'de, D, T>(value: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,
@@ -210,12 +215,12 @@ where
 }
 
 /// Like [`case_insensitive`], for an optional value.
-pub(super) fn optional_word<'de, D, T>(value: D) -> Result<Option<T>, D::Error>
+pub(super) fn optional_case_insensitive<'de, D, T>(value: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,
 {
-    word(value).map(Some)
+    case_insensitive(value).map(Some)
 }
 
 /// Normalizes a name by trimming and lowercasing it.
@@ -247,8 +252,8 @@ pub(super) fn listen_address(text: &str) -> Result<SocketAddr, String> {
 
 /// Strips the scheme, port and trailing slash that users tend to copy along with a host.
 fn host_of(text: &str) -> &str {
-    let behind = text.split_once("://").map_or(text, |(_, rest)| rest);
-    let host = behind.trim_end_matches('/');
+    let after_scheme = text.split_once("://").map_or(text, |(_, rest)| rest);
+    let host = after_scheme.trim_end_matches('/');
     if let Some((address, _)) = host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         return address;
     }

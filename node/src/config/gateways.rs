@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hyper::Uri;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_gateway::{PayPal, Provider, REQUEST_TIMEOUT, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
-use raftpool_notify::http::{Authorities, Client};
+use raftpool_notify::http::{Client, TrustRoots};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -155,8 +155,8 @@ impl RawConfig {
 fn transport(url: &str) -> Result<Transport, ConfigError> {
     let base_url = trimmed(url).trim_end_matches('/').to_owned();
     let client = match base_url.starts_with("http://") {
-        true => Client::without_authorities(),
-        false => Client::new(Authorities::System),
+        true => Client::without_ca_certs(),
+        false => Client::new(TrustRoots::System),
     };
     Ok(Transport {
         client: client.map_err(|error| ConfigError::value("gateways", error))?,

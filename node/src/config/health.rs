@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 

@@ -48,10 +48,7 @@ pub enum InitError {
     Value(#[from] ConfigError),
     /// The example lacks a key, which is a bug.
     #[error("the example configuration has no key {key} in [{section}]; please report this bug")]
-    Example {
-        section: &'static str,
-        key: &'static str,
-    },
+    Example { section: &'static str, key: &'static str },
 }
 
 impl NewNode {
@@ -120,8 +117,8 @@ impl Example {
         };
         let rest = self.lines.iter().enumerate().skip(start + 1);
         let mut section_lines = rest.take_while(|(_, line)| !uncommented(line).starts_with('['));
-        let begins = format!("{key} = ");
-        let found = section_lines.find(|(_, line)| uncommented(line).starts_with(&begins));
+        let prefix = format!("{key} = ");
+        let found = section_lines.find(|(_, line)| uncommented(line).starts_with(&prefix));
         let Some((line, _)) = found else {
             return Err(missing);
         };
@@ -160,11 +157,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_is_in_the_file_and_every_comment_too() {
-        let alone = config_of(&node());
-        assert_eq!((alone.node.id, alone.daemon.urls.len()), (2, 2));
-        assert_eq!(alone.node.data_directory, Path::new("/var/lib/raftpool"));
-        assert!(alone.cluster.is_none() && alone.wallet.is_none() && alone.dns.is_none());
+    fn generated_file_has_given_values_and_keeps_comments() {
+        let standalone = config_of(&node());
+        assert_eq!((standalone.node.id, standalone.daemon.urls.len()), (2, 2));
+        assert_eq!(standalone.node.data_directory, Path::new("/var/lib/raftpool"));
+        assert!(
+            standalone.cluster.is_none() && standalone.wallet.is_none() && standalone.dns.is_none()
+        );
 
         let member = NewNode {
             membership: Some(Membership {
@@ -188,19 +187,19 @@ mod tests {
     }
 
     #[test]
-    fn what_no_configuration_takes_is_refused_by_name() {
-        let refused = |node: NewNode, expected: &str| {
+    fn invalid_values_are_rejected_with_their_key() {
+        let assert_rejected = |node: NewNode, expected: &str| {
             let error = node.to_text(Path::new("raftpool.toml")).unwrap_err();
             let shown = format!("{:#}", anyhow::Error::from(error));
             assert!(shown.contains(expected), "{shown}");
         };
         let network = "moon".into();
-        refused(NewNode { network, ..node() }, "invalid network `moon`");
+        assert_rejected(NewNode { network, ..node() }, "invalid network `moon`");
         let pool_address = "xet:nonsense\"".into();
-        refused(NewNode { pool_address, ..node() }, "pool.address");
+        assert_rejected(NewNode { pool_address, ..node() }, "pool.address");
         let id = 0;
-        refused(NewNode { id, ..node() }, "node.id: must be at least 1");
+        assert_rejected(NewNode { id, ..node() }, "node.id: must be at least 1");
         let daemons = Vec::new();
-        refused(NewNode { daemons, ..node() }, "daemon.urls");
+        assert_rejected(NewNode { daemons, ..node() }, "daemon.urls");
     }
 }

@@ -7,39 +7,39 @@ use super::sections::RawConfig;
 
 impl RawConfig {
     /// Returns every listen address with its configuration key.
-    pub fn listening(&self) -> Vec<(String, SocketAddr)> {
-        let usual = self.stratum.listen.iter();
-        let mut listening: Vec<_> = usual.map(|one| ("stratum.listen", *one)).collect();
-        let special = self.stratum.listener.iter();
-        listening.extend(special.map(|one| ("stratum.listener.address", one.address)));
-        listening.push(("api.listen", self.api.listen));
-        let also = self.api.listen_also.iter();
-        listening.extend(also.map(|one| ("api.additional_listen", *one)));
-        listening.extend(self.health.listen.map(|one| ("health.listen", one)));
+    pub fn listeners(&self) -> Vec<(String, SocketAddr)> {
+        let plain = self.stratum.listen.iter();
+        let mut listeners: Vec<_> = plain.map(|addr| ("stratum.listen", *addr)).collect();
+        let custom = self.stratum.listener.iter();
+        listeners.extend(custom.map(|addr| ("stratum.listener.address", addr.address)));
+        listeners.push(("api.listen", self.api.listen));
+        let additional = self.api.listen_also.iter();
+        listeners.extend(additional.map(|addr| ("api.additional_listen", *addr)));
+        listeners.extend(self.health.listen.map(|addr| ("health.listen", addr)));
         let panel = self.panel.as_ref();
-        listening.extend(panel.map(|panel| ("panel.listen", panel.listen)));
+        listeners.extend(panel.map(|panel| ("panel.listen", panel.listen)));
         let cluster = self.cluster.as_ref();
-        listening.extend(cluster.map(|cluster| ("cluster.listen", cluster.listen)));
+        listeners.extend(cluster.map(|cluster| ("cluster.listen", cluster.listen)));
         let dns = self.dns.as_ref();
-        listening.extend(dns.map(|dns| ("dns.listen", dns.listen)));
-        let named = listening.into_iter().map(|(key, one)| (key.to_owned(), one));
-        let mut listening: Vec<_> = named.collect();
+        listeners.extend(dns.map(|dns| ("dns.listen", dns.listen)));
+        let named = listeners.into_iter().map(|(key, addr)| (key.to_owned(), addr));
+        let mut listeners: Vec<_> = named.collect();
         for (name, coin) in &self.coins {
-            let usual = format!("coins.{name}.stratum.listen");
-            listening.extend(coin.stratum.listen.iter().map(|one| (usual.clone(), *one)));
+            let plain = format!("coins.{name}.stratum.listen");
+            listeners.extend(coin.stratum.listen.iter().map(|addr| (plain.clone(), *addr)));
             let key = format!("coins.{name}.stratum.listener.address");
-            let special = coin.stratum.listener.iter();
-            listening.extend(special.map(|one| (key.clone(), one.address)));
+            let custom = coin.stratum.listener.iter();
+            listeners.extend(custom.map(|addr| (key.clone(), addr.address)));
         }
-        listening
+        listeners
     }
 
     /// Fails if two listeners would bind the same port.
-    pub(super) fn check_listening(&self) -> Result<(), ConfigError> {
-        let listening = self.listening();
-        for (place, (key, address)) in listening.iter().enumerate() {
-            let before = &listening[..place];
-            if let Some((other, taken)) = before.iter().find(|(_, one)| overlap(*one, *address)) {
+    pub(super) fn check_listeners(&self) -> Result<(), ConfigError> {
+        let listeners = self.listeners();
+        for (index, (key, address)) in listeners.iter().enumerate() {
+            let before = &listeners[..index];
+            if let Some((other, taken)) = before.iter().find(|(_, addr)| overlap(*addr, *address)) {
                 let problem =
                     format!("{address} conflicts with {other} ({taken}); use a different port");
                 return Err(ConfigError::value(key, problem));
@@ -49,13 +49,13 @@ impl RawConfig {
     }
 }
 
-fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
+fn overlap(addr: SocketAddr, other: SocketAddr) -> bool {
     // Whether the IPv6 wildcard also binds IPv4 depends on the system, so such a conflict is
     // detected only at startup.
-    let is_same_family = one.is_ipv4() == other.is_ipv4();
-    let is_for_all = one.ip().is_unspecified() || other.ip().is_unspecified();
-    one.port() != 0
-        && one.port() == other.port()
+    let is_same_family = addr.is_ipv4() == other.is_ipv4();
+    let is_wildcard = addr.ip().is_unspecified() || other.ip().is_unspecified();
+    addr.port() != 0
+        && addr.port() == other.port()
         && is_same_family
-        && (is_for_all || one.ip() == other.ip())
+        && (is_wildcard || addr.ip() == other.ip())
 }

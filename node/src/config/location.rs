@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use hyper::Uri;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_storage::{Bucket, Storage, is_key};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
@@ -78,7 +78,7 @@ impl LocationSection {
     /// into the wrong key.
     pub(super) fn check(&self, keys: &LocationKeys) -> Result<(), ConfigError> {
         // Each entry is (key, is set, is required).
-        let of_bucket = [
+        let bucket_keys = [
             (keys.url, self.url.is_some(), true),
             (keys.bucket, self.bucket.is_some(), true),
             (keys.key_id, self.key_id.is_some(), true),
@@ -87,15 +87,15 @@ impl LocationSection {
             (keys.region, self.region.is_some(), false),
             (keys.ca_file, self.ca_file.is_some(), false),
         ];
-        for (key, is_set, is_required) in of_bucket {
-            let (holds, problem) = match self.directory {
+        for (key, is_set, is_required) in bucket_keys {
+            let (is_valid, problem) = match self.directory {
                 Some(_) => (!is_set, "cannot be set together with `directory`"),
                 None => (is_set || !is_required, "is required unless `directory` is set"),
             };
-            require(holds, key, problem.into())?;
+            require(is_valid, key, problem.into())?;
         }
         require(
-            self.url.as_deref().is_none_or(is_server),
+            self.url.as_deref().is_none_or(is_server_url),
             keys.url,
             "invalid URL: expected https://HOST or https://HOST:PORT, without credentials or a \
              path; name the bucket in `bucket`"
@@ -119,9 +119,9 @@ impl LocationSection {
             keys.region,
             "invalid region: expected a name such as \"eu-central-1\"".into(),
         )?;
-        let is_word = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
+        let is_printable = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
         require(
-            self.key_id.as_deref().is_none_or(is_word),
+            self.key_id.as_deref().is_none_or(is_printable),
             keys.key_id,
             "invalid key ID: expected ASCII characters without spaces".into(),
         )
@@ -174,7 +174,7 @@ impl Config {
     }
 }
 
-fn is_server(url: &str) -> bool {
+fn is_server_url(url: &str) -> bool {
     let is_valid = |uri: Uri| {
         matches!(uri.scheme_str(), Some("http" | "https"))
             && uri.path() == "/"

@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use super::backup::REMOTE_KEYS;
-use super::coins::in_section;
+use super::coins::qualify_error;
 use super::sections::{RawConfig, require};
 use super::{ConfigError, StratumSection, WalletSection};
 
@@ -22,7 +22,7 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
         if let Some(coin) = raw.coins.get_mut(&kind.coin().name) {
             resolve_coin(config, coin.wallet.as_mut(), &mut coin.stratum)
                 .and_then(|()| resolve_options(config, &mut coin.options))
-                .map_err(|error| in_section(kind, error))?;
+                .map_err(|error| qualify_error(kind, error))?;
         }
     }
     if let Some(tls) = &mut raw.api.tls {
@@ -100,9 +100,9 @@ fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), Confi
 fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
     let resolved = config.parent().unwrap_or(Path::new("")).join(path);
     let text = path.to_string_lossy();
-    let is_for_shells = text.starts_with(['~', '$', '%']);
-    let is_plain = !is_for_shells && !text.is_empty() && trimmed(&text) == text;
-    let problem = match is_for_shells {
+    let needs_expansion = text.starts_with(['~', '$', '%']);
+    let is_plain = !needs_expansion && !text.is_empty() && trimmed(&text) == text;
+    let problem = match needs_expansion {
         true => format!(
             "invalid path `{text}`: `~` and environment variables are not expanded; use the full \
              path"

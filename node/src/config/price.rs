@@ -1,7 +1,7 @@
 //! The `[price]` section, which configures the price feed.
 
 use hyper::Uri;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::price::is_currency;
 use schemars::JsonSchema;
@@ -145,9 +145,9 @@ impl CoinConfig {
     }
 
     fn sale_currency(&self) -> Option<String> {
-        let terms: Option<Box<GatewaySettings>> = self.sections.settings.gateway.clone().into();
-        let offered = terms.filter(|terms| !terms.providers.is_empty());
-        offered.map(|terms| terms.currency)
+        let settings: Option<Box<GatewaySettings>> = self.sections.settings.gateway.clone().into();
+        let offered = settings.filter(|settings| !settings.providers.is_empty());
+        offered.map(|settings| settings.currency)
     }
 }
 

@@ -4,11 +4,11 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use super::ConfigError;
 use super::backup::REMOTE_KEYS;
-use super::faults::READABLE_BY_ALL;
+use super::certificate_check::WORLD_READABLE;
 use super::sections::{RawConfig, require};
 use super::text::decode;
 
@@ -84,11 +84,11 @@ impl RawConfig {
         })
     }
 
-    pub(super) fn doubts_about_secret_files(&self) -> impl Iterator<Item = String> {
+    pub(super) fn secret_file_warnings(&self) -> impl Iterator<Item = String> {
         self.secret_files().into_iter().filter_map(|(key, file)| {
             let mode = file.metadata().ok()?.permissions().mode();
             let file = file.display();
-            (mode & READABLE_BY_ALL != 0).then(|| {
+            (mode & WORLD_READABLE != 0).then(|| {
                 format!("{key}: {file} is world-readable; restrict access with `chmod o-r`")
             })
         })

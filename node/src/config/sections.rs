@@ -21,7 +21,7 @@ use super::dns::DnsSection;
 use super::forms;
 use super::gateways::GatewaysSection;
 use super::health::HealthSection;
-use super::notices::NoticesSection;
+use super::notifications::NoticesSection;
 use super::price::PriceSection;
 use super::public::PublicSection;
 use super::stratum::StratumSection;
@@ -293,7 +293,7 @@ impl PayoutSection {
     pub fn to_config(&self) -> PayoutConfig {
         PayoutConfig {
             step_interval: Duration::from_millis(self.step_interval_ms),
-            sighting_gap: Duration::from_millis(self.sighting_gap_ms),
+            observation_gap: Duration::from_millis(self.sighting_gap_ms),
             resend_interval: Duration::from_millis(self.resend_interval_ms),
             retry_interval: Duration::from_millis(self.retry_interval_ms),
             orphan_margin_heights: self.orphan_margin_heights,
@@ -329,7 +329,7 @@ pub enum LogFormat {
 #[serde(deny_unknown_fields, default)]
 pub struct LogSection {
     /// Log format: human-readable text, or one JSON object per line.
-    #[serde(deserialize_with = "forms::word")]
+    #[serde(deserialize_with = "forms::case_insensitive")]
     pub format: LogFormat,
     /// Log level, or a filter such as `info,raftpool_stratum=debug`.
     pub filter: String,
@@ -351,7 +351,7 @@ impl RawConfig {
             "must fit in 32 bits, because it is part of every extra nonce".into(),
         )?;
         self.coin_configs().iter().try_for_each(CoinConfig::check)?;
-        self.check_listening()?;
+        self.check_listeners()?;
         self.api.check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
         if let Some(dns) = &self.dns {
             dns.check()?;
@@ -372,8 +372,8 @@ impl RawConfig {
 }
 
 /// Returns an error for `key` unless `condition` is true.
-pub(super) fn require(holds: bool, key: &str, problem: String) -> Result<(), ConfigError> {
-    match holds {
+pub(super) fn require(condition: bool, key: &str, problem: String) -> Result<(), ConfigError> {
+    match condition {
         true => Ok(()),
         false => Err(ConfigError::value(key, problem)),
     }

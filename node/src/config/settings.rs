@@ -1,8 +1,8 @@
 //! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
 use raftpool_api::dto::settings::Choice;
-use raftpool_api::dto::settings::incentives::spell_addresses;
-use raftpool_api::typed::trimmed;
+use raftpool_api::dto::settings::incentives::canonicalize_addresses;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::check_settings;
 
@@ -28,8 +28,9 @@ impl CoinConfig {
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
         let section = self.sections.settings.clone();
         let mut settings = section.held(pool.network, pool.address);
-        let canonical = |typed: &str| addresses.canonical(trimmed(typed));
-        spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
+        let canonical = |input: &str| addresses.canonical(trimmed(input));
+        canonicalize_addresses(&mut settings, canonical)
+            .map_err(|error| invalid(error.to_string()))?;
         for recipient in settings.fee_recipients_bps.keys() {
             let checked = addresses.check_payee(recipient, &settings.pool_address);
             checked
@@ -49,6 +50,6 @@ impl CoinConfig {
 }
 
 pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigError> {
-    let Choice(scheme) = Choice::named(name).map_err(|problem| ConfigError::value(key, problem))?;
+    let Choice(scheme) = Choice::parse(name).map_err(|problem| ConfigError::value(key, problem))?;
     Ok(scheme)
 }

@@ -72,7 +72,7 @@ pub struct StratumSection {
     pub bans: BansSection,
     /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
     /// "without-hashing" is ignored and "cost-only" is rejected.
-    #[serde(deserialize_with = "forms::word")]
+    #[serde(deserialize_with = "forms::case_insensitive")]
     pub verification: VerificationMode,
 }
 
@@ -123,7 +123,7 @@ impl Default for BansSection {
 }
 
 impl BansSection {
-    pub fn to_rules(self) -> BanConfig {
+    pub fn to_config(self) -> BanConfig {
         BanConfig {
             window_ms: self.window_ms,
             shares_min: self.shares_min,
@@ -202,11 +202,11 @@ pub struct ListenerSection {
     #[schemars(with = "String")]
     pub address: SocketAddr,
     /// Mining protocol: "stratum", "xatum" or "getwork".
-    #[serde(default, deserialize_with = "forms::word")]
+    #[serde(default, deserialize_with = "forms::case_insensitive")]
     pub dialect: DialectMode,
     /// Whether the listener accepts "plain" connections, "tls" or "both". Defaults to the behaviour
     /// of `stratum.listen`.
-    #[serde(default, deserialize_with = "forms::optional_word")]
+    #[serde(default, deserialize_with = "forms::optional_case_insensitive")]
     pub encryption: Option<EncryptionMode>,
     /// Networks of trusted proxies, which must send a PROXY protocol v2 header.
     #[serde(default, deserialize_with = "forms::networks")]
@@ -250,19 +250,19 @@ impl StratumSection {
     /// Returns all listeners, starting with those in `listen`. Fails if one names an unknown
     /// scheme.
     pub fn listeners(&self) -> Result<Vec<Listener>, ConfigError> {
-        let usual = self.listen.iter().map(|address| {
-            Ok(Listener { encryption: self.usual_encryption(), ..Listener::plain(*address) })
+        let standard = self.listen.iter().map(|address| {
+            Ok(Listener { encryption: self.default_encryption(), ..Listener::plain(*address) })
         });
-        let special = self.listener.iter().map(|section| {
+        let custom = self.listener.iter().map(|section| {
             Ok(Listener {
                 address: section.address,
-                speaks: match section.dialect {
+                protocol: match section.dialect {
                     DialectMode::Stratum => Protocol::STRATUM,
                     DialectMode::Xatum => XATUM,
                     DialectMode::Getwork => GETWORK,
                 },
                 encryption: match section.encryption {
-                    None => self.usual_encryption(),
+                    None => self.default_encryption(),
                     Some(EncryptionMode::Plain) => Encryption::Plain,
                     Some(EncryptionMode::Tls) => Encryption::Tls,
                     Some(EncryptionMode::Both) => Encryption::Both,
@@ -277,10 +277,10 @@ impl StratumSection {
                 difficulty_after_dot: section.difficulty_after_dot,
             })
         });
-        usual.chain(special).collect()
+        standard.chain(custom).collect()
     }
 
-    fn usual_encryption(&self) -> Encryption {
+    fn default_encryption(&self) -> Encryption {
         match self.tls {
             Some(_) => Encryption::Both,
             None => Encryption::Plain,
@@ -367,7 +367,7 @@ impl StratumSection {
             ),
         )?;
         require(
-            listener.speaks != XATUM
+            listener.protocol != XATUM
                 || listener.encryption != Encryption::Plain
                 || !listener.proxied_from.is_empty(),
             "stratum.listener.dialect",

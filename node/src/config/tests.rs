@@ -16,7 +16,7 @@ use std::path::Path;
 use raftpool_stratum::{Encryption, Protocol};
 use raftpool_xelis_mining::{GETWORK, XATUM};
 
-use super::reference::with_every_key;
+use super::reference::add_missing_keys;
 use super::{Config, ConfigError, EXAMPLE, example, reference};
 
 const MINIMAL: &str = r#"
@@ -63,13 +63,13 @@ fn example_names_every_key_with_its_default() {
         })
         .collect::<Vec<_>>()
         .join("\n");
-    let (plain, spelled) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
+    let (plain, explicit) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
     assert!(uncommented.contains("\ngrace_heights = 3"));
-    assert_eq!(format!("{:?}", plain.raw), format!("{:?}", spelled.raw));
+    assert_eq!(format!("{:?}", plain.raw), format!("{:?}", explicit.raw));
 }
 
 #[test]
-fn a_cluster_section_is_checked_and_its_paths_are_relative_to_the_file() {
+fn cluster_section_is_validated_and_paths_are_resolved() {
     let section = |keys: &str| format!("{MINIMAL}\n[cluster]\n{keys}\n");
     let good = section("address = \"node-1:5078\"\ncertificates = \"certificates\"");
     let cluster = parse(&good, &[]).unwrap().raw.cluster.unwrap();
@@ -91,7 +91,7 @@ fn a_cluster_section_is_checked_and_its_paths_are_relative_to_the_file() {
 }
 
 #[test]
-fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
+fn listeners_have_own_settings_and_certificate_enables_tls() {
     let listener = |keys: &str| format!("{MINIMAL}\n[[stratum.listener]]\n{keys}\n");
     let special = "address = \"127.0.0.1:0\"\nstarting_difficulty = 2000\n\
                    default_scheme = \"solo\"\nproxied_from = [\"10.0.0.0/8\"]";
@@ -112,17 +112,17 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
     let text = listener(&format!("{special}\nencryption = \"tls\"\n{tls}"));
     assert_eq!(encryptions(&text).0, [Encryption::Both, Encryption::Tls]);
 
-    let speaks = |text: &str| {
+    let protocol = |text: &str| {
         let config = Config::parse(Path::new("/etc/raftpool/pool.toml"), text, []).unwrap();
-        config.raw.stratum.listeners().unwrap()[1].speaks
+        config.raw.stratum.listeners().unwrap()[1].protocol
     };
     let one = |keys: &str| listener(&format!("address = \"127.0.0.1:0\"\n{keys}\n"));
-    assert_eq!(speaks(&one("")), Protocol::STRATUM);
-    assert_eq!(speaks(&one("dialect = \"getwork\"")), GETWORK);
+    assert_eq!(protocol(&one("")), Protocol::STRATUM);
+    assert_eq!(protocol(&one("dialect = \"getwork\"")), GETWORK);
     let xatum = one("dialect = \"xatum\"");
-    assert_eq!(speaks(&format!("{xatum}{tls}")), XATUM);
+    assert_eq!(protocol(&format!("{xatum}{tls}")), XATUM);
     let proxied = one("dialect = \"xatum\"\nproxied_from = [\"10.0.0.0/8\"]");
-    assert_eq!(speaks(&proxied), XATUM);
+    assert_eq!(protocol(&proxied), XATUM);
 
     for (keys, expected) in [
         ("dialect = \"xatum\"", "which miners support only over TLS"),
@@ -140,7 +140,7 @@ fn listeners_have_their_own_terms_and_a_certificate_lets_all_speak_tls() {
 }
 
 #[test]
-fn unknown_key_is_refused_with_the_nearest_name_and_its_place() {
+fn unknown_key_error_has_position_and_suggestion() {
     let text = format!("{MINIMAL}\n[stratum]\nlistn = []\n");
     check_error(&text, &[], "line 11, column 1: unknown key `listn`; did you mean `listen`?");
     check_error(&format!("{MINIMAL}\n[startum]\n"), &[], "did you mean `stratum`?");
@@ -148,7 +148,7 @@ fn unknown_key_is_refused_with_the_nearest_name_and_its_place() {
 }
 
 #[test]
-fn wrong_values_say_what_would_be_right() {
+fn invalid_value_errors_state_the_expected_value() {
     check_error(&MINIMAL.replace("mainnet", "mainet"), &[], "expected mainnet, testnet");
     check_error(&MINIMAL.replace("mainnet", "testnet"), &[], "pool.address");
     check_error(&MINIMAL.replace("[\"http://127.0.0.1:8080\"]", "[]"), &[], "at least one daemon");
@@ -182,7 +182,7 @@ fn wrong_values_say_what_would_be_right() {
 }
 
 #[test]
-fn the_committed_reference_is_what_the_program_prints() {
+fn committed_reference_is_up_to_date() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/configuration.md");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(&file, reference()).unwrap();
@@ -195,7 +195,7 @@ fn the_committed_reference_is_what_the_program_prints() {
 }
 
 #[test]
-fn every_key_of_the_reference_has_a_meaning_and_is_in_the_example() {
+fn every_key_is_described_and_in_the_example() {
     let example = example();
     for line in reference().lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<_> = line.trim_matches('|').split(" | ").map(str::trim).collect();
@@ -206,12 +206,12 @@ fn every_key_of_the_reference_has_a_meaning_and_is_in_the_example() {
 }
 
 #[test]
-fn a_key_that_the_example_does_not_explain_stands_there_as_in_the_reference() {
+fn key_missing_from_example_is_added_from_reference() {
     let whole = example();
-    assert_eq!(with_every_key(&whole), whole);
+    assert_eq!(add_missing_keys(&whole), whole);
     let key = "# network_fee_payer = \"miners\"\n";
     let (before, after) = whole.split_once(key).unwrap();
-    let explained = with_every_key(&format!("{before}{after}"));
+    let explained = add_missing_keys(&format!("{before}{after}"));
     let reference = reference();
     let (_, row) = reference.split_once("| `network_fee_payer` |").unwrap();
     let (cells, _) = row.split_once(" |\n").unwrap();
@@ -239,7 +239,7 @@ fn environment_overrides_the_file() {
 }
 
 #[test]
-fn environment_mistakes_name_the_variable() {
+fn environment_errors_name_the_variable() {
     check_error(
         MINIMAL,
         &[("RAFTPOOL__NODE__IDD", "7")],
@@ -264,7 +264,7 @@ fn missing_secret_file_is_named() {
 }
 
 #[test]
-fn the_listener_for_probes_has_an_address_or_is_off() {
+fn health_listener_accepts_an_address_or_off() {
     let listen = |line: &str| {
         let config = parse(&format!("{MINIMAL}[health]\n{line}\n"), &[]);
         config.map(|config| config.raw.health.listen)
@@ -280,7 +280,7 @@ fn the_listener_for_probes_has_an_address_or_is_off() {
 }
 
 #[test]
-fn the_api_has_tls_when_it_has_a_certificate_whose_faults_are_doubts() {
+fn api_tls_is_parsed_and_certificate_problems_are_warnings() {
     assert!(parse(MINIMAL, &[]).unwrap().raw.api.tls.is_none());
     let files = "[api.tls]\ncertificate = \"pool.crt\"\nkey = \"keys/pool.key\"\n";
     let with = |keys: &str| format!("{MINIMAL}{keys}");
@@ -289,9 +289,9 @@ fn the_api_has_tls_when_it_has_a_certificate_whose_faults_are_doubts() {
     let key = Path::new("/etc/raftpool/keys/pool.key");
     assert_eq!(tls.key.as_deref(), Some(key));
     assert!(tls.redirect && tls.hsts_seconds == 0);
-    let doubts = config.doubts().join("\n");
+    let warnings = config.warnings().join("\n");
     let missing = "api.tls: cannot read /etc/raftpool/pool.crt: ";
-    assert!(doubts.contains(missing), "{doubts}");
+    assert!(warnings.contains(missing), "{warnings}");
     let inline = "{ certificate = \"a\", key = \"/b\", redirect = false }";
     let config = parse(MINIMAL, &[("RAFTPOOL__API__TLS", inline)]).unwrap();
     assert!(!config.raw.api.tls.unwrap().redirect);
@@ -306,7 +306,7 @@ fn the_api_has_tls_when_it_has_a_certificate_whose_faults_are_doubts() {
 }
 
 #[test]
-fn the_name_server_is_off_unless_it_is_configured_and_its_names_are_checked() {
+fn dns_section_is_optional_and_validated() {
     assert!(parse(MINIMAL, &[]).unwrap().raw.dns.is_none());
     let section = |lines: &str| format!("{MINIMAL}[dns]\n{lines}");
     let good = "zone = \"pool.example\"\nname_servers = [\"node-1.pool.example\"]\n\
@@ -326,14 +326,14 @@ fn the_name_server_is_off_unless_it_is_configured_and_its_names_are_checked() {
 }
 
 #[test]
-fn the_api_gets_its_certificate_by_itself_when_names_and_terms_are_good() {
+fn acme_requires_valid_names_and_accepted_terms() {
     let section = |keys: &str| format!("{MINIMAL}[api.tls.acme]\n{keys}\n");
     let good = "names = \"pool.example\"\nagrees_to_terms = true";
     let config = parse(&section(good), &[]).unwrap();
     let tls = config.raw.api.tls.as_ref().unwrap();
     let own = Path::new("/etc/raftpool/data/api-certificate.pem");
     assert_eq!(tls.files(&config.raw.node.data_directory), [own, own]);
-    assert_eq!(config.doubts(), [""; 0], "there is none yet");
+    assert_eq!(config.warnings(), [""; 0], "there is none yet");
     for (from, to, expected) in [
         ("true", "false", "api.tls.acme.agrees_to_terms: must be true"),
         ("pool.example", "https://pool.example", "expected a domain name such as"),

@@ -5,7 +5,7 @@
 
 use toml::de::{DeTable, DeValue};
 
-use super::document::place_of;
+use super::document::line_and_column;
 
 /// Decoded text, and whether any characters were undecodable.
 #[derive(Debug, PartialEq)]
@@ -30,10 +30,10 @@ pub(super) fn decode(bytes: &[u8]) -> Decoded {
                 })
             })
             .collect();
-        return Decoded { text: plain(&text), has_unreadable };
+        return Decoded { text: normalize(&text), has_unreadable };
     }
     let text = String::from_utf8_lossy(bytes);
-    Decoded { has_unreadable: std::str::from_utf8(bytes).is_err(), text: plain(&text) }
+    Decoded { has_unreadable: std::str::from_utf8(bytes).is_err(), text: normalize(&text) }
 }
 
 /// Returns the code unit decoder if `bytes` is UTF-16. It is recognized by its BOM, or by the zero
@@ -47,7 +47,7 @@ fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
 }
 
 /// Strips the BOM and converts CR-only line endings to LF.
-fn plain(text: &str) -> String {
+fn normalize(text: &str) -> String {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     match text.contains('\n') {
         true => text.to_owned(),
@@ -59,11 +59,11 @@ fn plain(text: &str) -> String {
 /// if all are in comments, or if the file has a syntax error, which takes precedence.
 pub(super) fn first_unreadable(text: &str) -> Option<String> {
     let document = DeTable::parse(text).ok()?;
-    let byte = in_table(document.get_ref())?;
+    let byte = unreadable_in_table(document.get_ref())?;
     Some(format!(
         "{}: invalid characters: the file uses a legacy encoding (\"ANSI\", Windows-1252, \
          Latin-1); save it as UTF-8",
-        place_of(text, byte)
+        line_and_column(text, byte)
     ))
 }
 
@@ -71,22 +71,22 @@ fn is_unreadable(text: &str) -> bool {
     text.contains(char::REPLACEMENT_CHARACTER)
 }
 
-fn in_table(table: &DeTable<'_>) -> Option<usize> {
-    let places = table.iter().filter_map(|(key, value)| {
-        let of_key = is_unreadable(key.get_ref()).then(|| key.span().start);
-        of_key.or_else(|| in_value(value.get_ref(), value.span().start))
+fn unreadable_in_table(table: &DeTable<'_>) -> Option<usize> {
+    let positions = table.iter().filter_map(|(key, value)| {
+        let key_position = is_unreadable(key.get_ref()).then(|| key.span().start);
+        key_position.or_else(|| in_value(value.get_ref(), value.span().start))
     });
-    places.min()
+    positions.min()
 }
 
-fn in_value(value: &DeValue<'_>, place: usize) -> Option<usize> {
+fn in_value(value: &DeValue<'_>, position: usize) -> Option<usize> {
     match value {
-        DeValue::String(text) => is_unreadable(text).then_some(place),
+        DeValue::String(text) => is_unreadable(text).then_some(position),
         DeValue::Array(values) => {
             let mut values = values.iter();
             values.find_map(|value| in_value(value.get_ref(), value.span().start))
         }
-        DeValue::Table(table) => in_table(table),
+        DeValue::Table(table) => unreadable_in_table(table),
         _ => None,
     }
 }
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_read_in_every_form_that_says_what_it_is() {
+    fn utf_8_and_utf_16_are_detected() {
         let text = "# Größe\r\nid = 1\r\n";
         let utf_16 = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(order).collect()
@@ -121,16 +121,16 @@ mod tests {
     }
 
     #[test]
-    fn letters_of_an_older_code_page_matter_only_outside_of_comments() {
-        let place = |bytes: &[u8]| {
+    fn legacy_encoding_is_allowed_only_in_comments() {
+        let position = |bytes: &[u8]| {
             let decoded = decode(bytes);
             assert!(decoded.has_unreadable);
             first_unreadable(&decoded.text)
         };
-        assert_eq!(place(b"# Gr\xf6\xdfe\nid = 1\n"), None);
-        let in_value = place(b"id = 1\nname = \"Gr\xf6\xdfe\"\n").unwrap();
+        assert_eq!(position(b"# Gr\xf6\xdfe\nid = 1\n"), None);
+        let in_value = position(b"id = 1\nname = \"Gr\xf6\xdfe\"\n").unwrap();
         assert!(in_value.starts_with("line 2, column 8: "), "{in_value}");
-        let in_list = place(b"[a]\nnames = [\"a\", \"\xf6\"]\n").unwrap();
+        let in_list = position(b"[a]\nnames = [\"a\", \"\xf6\"]\n").unwrap();
         assert!(in_list.starts_with("line 2, column 15: "), "{in_list}");
     }
 }

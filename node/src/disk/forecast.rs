@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::words::counted;
+use crate::formatting::pluralize;
 
 const PERIOD_MS: u64 = 6 * 3_600_000;
 const PERIODS_MAX: u64 = 14 * 4;
@@ -21,7 +21,7 @@ const FORECAST_MS_MAX: u64 = 3_650 * DAY_MS;
 pub(crate) fn forecast_text(disk: &str, left_ms: u64) -> String {
     let left = match left_ms {
         FORECAST_MS_MAX.. => "more than 10 years".to_owned(),
-        _ => counted(left_ms.div_ceil(DAY_MS), "day"),
+        _ => pluralize(left_ms.div_ceil(DAY_MS), "day"),
     };
     format!("the {disk} disk has {left} left at its current growth")
 }

@@ -2,7 +2,7 @@
 
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
 
-use super::roster::Roster;
+use super::members::Members;
 use super::zone::Zone;
 
 /// Maximum UDP response size, even if the client advertises more. Larger responses may be
@@ -13,7 +13,7 @@ const PLAIN_UDP_BYTES_MAX: u16 = 512;
 
 /// The transport and rate limit status of a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum QueryMode {
     Udp,
     /// UDP from a rate-limited source, which must retry over TCP.
     OverLimit,
@@ -21,34 +21,39 @@ pub(super) enum Way {
 }
 
 /// Returns the response to one message, or `None` if it must be ignored.
-pub(super) fn answer(question: &[u8], zone: &Zone, roster: &Roster, way: Way) -> Option<Vec<u8>> {
-    let question = match Message::from_vec(question) {
-        Ok(question) => question,
-        Err(_) => return malformed(question),
+pub(super) fn answer(
+    request: &[u8],
+    zone: &Zone,
+    member_list: &Members,
+    mode: QueryMode,
+) -> Option<Vec<u8>> {
+    let request = match Message::from_vec(request) {
+        Ok(request) => request,
+        Err(_) => return malformed(request),
     };
     // Responding to a response could cause an endless loop.
-    if question.metadata.message_type != MessageType::Query {
+    if request.metadata.message_type != MessageType::Query {
         return None;
     }
-    let (id, op_code) = (question.metadata.id, question.metadata.op_code);
+    let (id, op_code) = (request.metadata.id, request.metadata.op_code);
     let mut answer = Message::response(id, op_code);
-    answer.metadata.recursion_desired = question.metadata.recursion_desired;
-    answer.add_queries(question.queries.iter().cloned());
-    if question.edns.is_some() {
+    answer.metadata.recursion_desired = request.metadata.recursion_desired;
+    answer.add_queries(request.queries.iter().cloned());
+    if request.edns.is_some() {
         let mut edns = Edns::new();
         edns.set_max_payload(UDP_BYTES_MAX);
         answer.set_edns(edns);
     }
-    if way == Way::OverLimit {
+    if mode == QueryMode::OverLimit {
         answer.metadata.truncation = true;
         return answer.to_vec().ok();
     }
-    fill(&mut answer, &question, zone, roster);
+    fill(&mut answer, &request, zone, member_list);
     let bytes = answer.to_vec().ok()?;
-    let size_max = question.edns.as_ref().map_or(PLAIN_UDP_BYTES_MAX, |edns| {
+    let size_max = request.edns.as_ref().map_or(PLAIN_UDP_BYTES_MAX, |edns| {
         edns.max_payload().clamp(PLAIN_UDP_BYTES_MAX, UDP_BYTES_MAX)
     });
-    if way == Way::Tcp || bytes.len() <= size_max.into() {
+    if mode == QueryMode::Tcp || bytes.len() <= size_max.into() {
         return Some(bytes);
     }
     answer.take_all_sections().for_each(drop);
@@ -56,22 +61,22 @@ pub(super) fn answer(question: &[u8], zone: &Zone, roster: &Roster, way: Way) ->
     answer.to_vec().ok()
 }
 
-fn fill(answer: &mut Message, question: &Message, zone: &Zone, roster: &Roster) {
-    let version = question.edns.as_ref().map_or(0, Edns::version);
-    let asked = match question.queries.as_slice() {
-        _ if question.metadata.op_code != OpCode::Query => Err(ResponseCode::NotImp),
+fn fill(answer: &mut Message, request: &Message, zone: &Zone, member_list: &Members) {
+    let version = request.edns.as_ref().map_or(0, Edns::version);
+    let query = match request.queries.as_slice() {
+        _ if request.metadata.op_code != OpCode::Query => Err(ResponseCode::NotImp),
         _ if version > 0 => Err(ResponseCode::BADVERS),
-        [asked] => Ok(asked),
+        [query] => Ok(query),
         _ => Err(ResponseCode::FormErr),
     };
-    let asked = match asked {
-        Ok(asked) => asked,
+    let query = match query {
+        Ok(query) => query,
         Err(code) => {
             set_code(answer, code);
             return;
         }
     };
-    let reply = zone.reply(asked.name(), asked.query_type(), asked.query_class(), roster);
+    let reply = zone.reply(query.name(), query.query_type(), query.query_class(), member_list);
     set_code(answer, reply.code);
     answer.metadata.authoritative = reply.code != ResponseCode::Refused;
     answer.add_answers(reply.answers);
@@ -87,8 +92,8 @@ fn set_code(answer: &mut Message, code: ResponseCode) {
 }
 
 /// Returns FORMERR for an undecodable message, if its header has an ID and marks it as a query.
-fn malformed(question: &[u8]) -> Option<Vec<u8>> {
-    let [high, low, flags, ..] = *question else {
+fn malformed(request: &[u8]) -> Option<Vec<u8>> {
+    let [high, low, flags, ..] = *request else {
         return None;
     };
     let is_query = flags & 0x80 == 0;
@@ -106,7 +111,7 @@ mod tests {
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
 
-    use super::super::roster::Host;
+    use super::super::members::Host;
     use super::*;
 
     fn zone() -> Zone {
@@ -114,7 +119,7 @@ mod tests {
         Zone::new(&toml::from_str(section).unwrap()).unwrap()
     }
 
-    fn roster(hosts: u8) -> Roster {
+    fn member_list(hosts: u8) -> Members {
         let host = |id: u8| Host {
             id: id.into(),
             addresses: vec![IpAddr::from([192, 0, 2, id])],
@@ -122,10 +127,10 @@ mod tests {
             is_ready: true,
             connections: 0,
         };
-        Roster::new((1..=hosts).map(host).collect())
+        Members::new((1..=hosts).map(host).collect())
     }
 
-    fn question() -> Vec<u8> {
+    fn request() -> Vec<u8> {
         let mut message = Message::query();
         let name = Name::from_ascii("pool.example.").unwrap();
         message.add_query(Query::query(name, RecordType::A));
@@ -133,39 +138,39 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_too_large_for_udp_is_cut_and_whole_over_tcp() {
-        let ask = |way| {
-            let bytes = answer(&question(), &zone(), &roster(60), way).unwrap();
+    fn large_response_is_truncated_over_udp_but_not_tcp() {
+        let query = |mode| {
+            let bytes = answer(&request(), &zone(), &member_list(60), mode).unwrap();
             (bytes.len(), Message::from_vec(&bytes).unwrap())
         };
-        let (length, cut) = ask(Way::Udp);
-        assert!(length <= 512 && cut.metadata.truncation && cut.answers.is_empty());
-        let (_, whole) = ask(Way::Tcp);
+        let (length, truncated) = query(QueryMode::Udp);
+        assert!(length <= 512 && truncated.metadata.truncation && truncated.answers.is_empty());
+        let (_, whole) = query(QueryMode::Tcp);
         assert!(!whole.metadata.truncation && whole.answers.len() == 60);
-        let (length, cut) = ask(Way::OverLimit);
-        assert!(length == question().len() && cut.metadata.truncation);
+        let (length, truncated) = query(QueryMode::OverLimit);
+        assert!(length == request().len() && truncated.metadata.truncation);
     }
 
     #[test]
-    fn an_answer_is_not_answered() {
-        let reply = answer(&question(), &zone(), &roster(1), Way::Udp).unwrap();
-        assert_eq!(answer(&reply, &zone(), &roster(1), Way::Udp), None);
+    fn responses_are_ignored() {
+        let reply = answer(&request(), &zone(), &member_list(1), QueryMode::Udp).unwrap();
+        assert_eq!(answer(&reply, &zone(), &member_list(1), QueryMode::Udp), None);
     }
 
     #[test]
-    fn whatever_arrives_is_answered_within_the_bounds_or_not_at_all() {
+    fn corrupt_queries_get_a_bounded_response_or_none() {
         let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
         println!("seed {seed}");
         let mut random = StdRng::seed_from_u64(seed);
-        let (zone, roster, valid) = (zone(), roster(60), question());
+        let (zone, roster, valid) = (zone(), member_list(60), request());
         for _ in 0..20_000 {
             let mut bytes = valid.clone();
             for _ in 0..random.random_range(1..6) {
-                let place = random.random_range(0..bytes.len());
-                bytes[place] = random.random();
+                let index = random.random_range(0..bytes.len());
+                bytes[index] = random.random();
             }
             bytes.truncate(random.random_range(0..=bytes.len() + 8).min(bytes.len()));
-            if let Some(reply) = answer(&bytes, &zone, &roster, Way::Udp) {
+            if let Some(reply) = answer(&bytes, &zone, &roster, QueryMode::Udp) {
                 assert!(reply.len() <= usize::from(UDP_BYTES_MAX), "{bytes:?}");
                 assert_eq!(reply[..2], bytes[..2], "{bytes:?}");
             }

@@ -19,39 +19,39 @@ const SOURCES_MAX: usize = 100_000;
 
 /// How to handle a UDP query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum Decision {
     Answer,
     /// Send a truncated response, so that the client retries over TCP.
     Truncate,
     Drop,
 }
 
-pub(super) struct Limit {
+pub(super) struct RateLimit {
     rates: DefaultKeyedRateLimiter<IpNet>,
-    refused: AtomicU64,
+    limited: AtomicU64,
 }
 
-impl Limit {
+impl RateLimit {
     pub(super) fn new(per_second: NonZeroU32) -> Self {
         Self {
             rates: RateLimiter::keyed(Quota::per_second(per_second)),
-            refused: AtomicU64::new(0),
+            limited: AtomicU64::new(0),
         }
     }
 
-    pub(super) fn judge(&self, source: IpAddr) -> Fate {
-        let is_crowded = self.rates.len() >= SOURCES_MAX;
-        if !is_crowded && self.rates.check_key(&network_of(source)).is_ok() {
-            return Fate::Answer;
+    pub(super) fn check(&self, source: IpAddr) -> Decision {
+        let is_full = self.rates.len() >= SOURCES_MAX;
+        if !is_full && self.rates.check_key(&network_of(source)).is_ok() {
+            return Decision::Answer;
         }
-        match self.refused.fetch_add(1, Ordering::Relaxed) % 2 {
-            0 => Fate::Truncate,
-            _ => Fate::Drop,
+        match self.limited.fetch_add(1, Ordering::Relaxed) % 2 {
+            0 => Decision::Truncate,
+            _ => Decision::Drop,
         }
     }
 
     /// Evicts sources without recent queries. Call this every few seconds.
-    pub(super) fn forget_idle(&self) {
+    pub(super) fn evict_idle(&self) {
         self.rates.retain_recent();
         self.rates.shrink_to_fit();
     }
@@ -72,16 +72,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_network_that_asks_too_often_is_sent_to_tcp_or_ignored_and_others_are_answered() {
+    fn rate_limit_truncates_or_drops_per_network() {
         let started = std::time::Instant::now();
-        let limit = Limit::new(NonZeroU32::new(2).unwrap());
-        let ask = |last| limit.judge(IpAddr::from([192, 0, 2, last]));
-        assert_eq!((ask(1), ask(2)), (Fate::Answer, Fate::Answer));
+        let limit = RateLimit::new(NonZeroU32::new(2).unwrap());
+        let query = |last| limit.check(IpAddr::from([192, 0, 2, last]));
+        assert_eq!((query(1), query(2)), (Decision::Answer, Decision::Answer));
         let (answered, limited): (Vec<_>, Vec<_>) =
-            (3..100).map(ask).partition(|fate| *fate == Fate::Answer);
+            (3..100).map(query).partition(|decision| *decision == Decision::Answer);
         let refilled = started.elapsed().as_millis() / 500;
         assert!(answered.len() as u128 <= refilled, "{answered:?}");
-        assert_eq!(limited[..2], [Fate::Truncate, Fate::Drop]);
-        assert_eq!(limit.judge(IpAddr::from([198, 51, 100, 1])), Fate::Answer);
+        assert_eq!(limited[..2], [Decision::Truncate, Decision::Drop]);
+        assert_eq!(limit.check(IpAddr::from([198, 51, 100, 1])), Decision::Answer);
     }
 }

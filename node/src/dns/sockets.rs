@@ -13,25 +13,27 @@ use tokio::io::Interest;
 use tokio::net::{TcpListener, UdpSocket};
 
 /// Maximum number of retries to find an ephemeral port that is free for all sockets.
-const PORT_TRIES: usize = 16;
+const PORT_RETRIES_MAX: usize = 16;
 /// TCP listen backlog.
 const BACKLOG: i32 = 128;
 /// Receive buffer size. The kernel may deliver several queries from one sender at once.
 pub(super) const RECEIVED_BYTES_MAX: usize = 1 << 16;
 
 /// The UDP and TCP sockets for one address.
-pub(super) struct Doors {
-    pub(super) udp: UdpDoor,
+pub(super) struct SocketPair {
+    pub(super) udp: DnsUdpSocket,
     pub(super) tcp: TcpListener,
 }
 
 /// Binds `listen`. A wildcard address also binds the wildcard of the other family. If only that
 /// fails, as on a host without IPv6, it logs a warning.
-pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<Doors>> {
+pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
     let mut tries = 0;
     loop {
         match open_all(listen) {
-            Err(error) if is_taken(&error) && listen.port() == 0 && tries < PORT_TRIES => {
+            Err(error)
+                if is_address_in_use(&error) && listen.port() == 0 && tries < PORT_RETRIES_MAX =>
+            {
                 tries += 1;
             }
             opened => return opened,
@@ -39,8 +41,8 @@ pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<Doors>> {
     }
 }
 
-fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
-    let first = Doors::open(listen)?;
+fn open_all(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
+    let first = SocketPair::open(listen)?;
     let port = first.tcp.local_addr()?.port();
     let other = match listen.ip() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
@@ -48,9 +50,9 @@ fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
         _ => return Ok(vec![first]),
     };
     let address = SocketAddr::new(other, port);
-    match Doors::open(address) {
+    match SocketPair::open(address) {
         Ok(second) => Ok(vec![first, second]),
-        Err(error) if is_taken(&error) && listen.port() == 0 => Err(error),
+        Err(error) if is_address_in_use(&error) && listen.port() == 0 => Err(error),
         Err(error) => {
             tracing::warn!(%error, %address, "the name server is listening on only one address \
                                               family");
@@ -59,11 +61,11 @@ fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
     }
 }
 
-fn is_taken(error: &io::Error) -> bool {
+fn is_address_in_use(error: &io::Error) -> bool {
     error.kind() == ErrorKind::AddrInUse
 }
 
-impl Doors {
+impl SocketPair {
     /// Binds TCP and UDP to the same port.
     fn open(address: SocketAddr) -> io::Result<Self> {
         let tcp = socket(address, Type::STREAM)?;
@@ -71,7 +73,10 @@ impl Doors {
         let tcp = TcpListener::from_std(tcp.into())?;
         let udp = socket(tcp.local_addr()?, Type::DGRAM)?;
         let udp = UdpSocket::from_std(udp.into())?;
-        Ok(Self { udp: UdpDoor { state: UdpSocketState::new((&udp).into())?, socket: udp }, tcp })
+        Ok(Self {
+            udp: DnsUdpSocket { state: UdpSocketState::new((&udp).into())?, socket: udp },
+            tcp,
+        })
     }
 }
 
@@ -91,12 +96,12 @@ fn socket(address: SocketAddr, kind: Type) -> io::Result<Socket> {
 }
 
 /// A UDP socket that reports the destination address of each datagram.
-pub(super) struct UdpDoor {
+pub(super) struct DnsUdpSocket {
     socket: UdpSocket,
     state: UdpSocketState,
 }
 
-impl UdpDoor {
+impl DnsUdpSocket {
     /// Receives queries into `buffer`, back to back. Each is [`RecvMeta::stride`] bytes long,
     /// except the last, which may be shorter.
     pub(super) async fn receive(&self, buffer: &mut [u8]) -> io::Result<RecvMeta> {
@@ -111,17 +116,17 @@ impl UdpDoor {
 
     /// Sends a response from the query's destination address. Never waits, because the client
     /// retries if a response is lost.
-    pub(super) fn answer(&self, question: &RecvMeta, answer: &[u8]) {
-        let answer = Transmit {
-            destination: question.addr,
+    pub(super) fn reply(&self, query: &RecvMeta, reply: &[u8]) {
+        let reply = Transmit {
+            destination: query.addr,
             ecn: None,
-            contents: answer,
+            contents: reply,
             segment_size: None,
-            src_ip: question.dst_ip,
+            src_ip: query.dst_ip,
         };
-        let send = || self.state.try_send((&self.socket).into(), &answer);
+        let send = || self.state.try_send((&self.socket).into(), &reply);
         if let Err(error) = self.socket.try_io(Interest::WRITABLE, send) {
-            tracing::debug!(%error, to = %question.addr, "cannot send a DNS response");
+            tracing::debug!(%error, to = %query.addr, "cannot send a DNS response");
         }
     }
 }
@@ -132,17 +137,17 @@ mod tests {
 
     /// Sends a query from a connected socket which, like a resolver, accepts responses only from
     /// the queried address.
-    async fn echo(door: &UdpDoor, asked: SocketAddr) -> Vec<u8> {
-        let client = match asked {
+    async fn echo(socket: &DnsUdpSocket, destination: SocketAddr) -> Vec<u8> {
+        let client = match destination {
             SocketAddr::V4(_) => UdpSocket::bind("127.0.0.1:0").await.unwrap(),
             SocketAddr::V6(_) => UdpSocket::bind("[::1]:0").await.unwrap(),
         };
-        client.connect(asked).await.unwrap();
+        client.connect(destination).await.unwrap();
         client.send(b"question").await.unwrap();
         let mut buffer = vec![0; RECEIVED_BYTES_MAX];
-        let question = door.receive(&mut buffer).await.unwrap();
-        assert_eq!(question.dst_ip, Some(asked.ip()));
-        door.answer(&question, &buffer[..question.len]);
+        let query = socket.receive(&mut buffer).await.unwrap();
+        assert_eq!(query.dst_ip, Some(destination.ip()));
+        socket.reply(&query, &buffer[..query.len]);
         let received =
             tokio::time::timeout(std::time::Duration::from_secs(5), client.recv(&mut buffer));
         let length = received.await.expect("an answer").unwrap();
@@ -151,33 +156,33 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_answer_comes_from_the_address_that_was_asked() {
-        let doors = open("0.0.0.0:0".parse().unwrap()).unwrap();
-        let port = doors[0].tcp.local_addr().unwrap().port();
+    async fn response_comes_from_the_queried_address() {
+        let sockets = open("0.0.0.0:0".parse().unwrap()).unwrap();
+        let port = sockets[0].tcp.local_addr().unwrap().port();
         // All of 127.0.0.0/8 is local, and by default the kernel replies from 127.0.0.1.
         for ip in [[127, 0, 0, 1], [127, 0, 0, 53]] {
-            assert_eq!(echo(&doors[0].udp, (ip, port).into()).await, b"question");
+            assert_eq!(echo(&sockets[0].udp, (ip, port).into()).await, b"question");
         }
     }
 
     #[tokio::test]
-    async fn every_address_means_those_of_both_families() {
+    async fn wildcard_address_binds_both_families() {
         if std::net::UdpSocket::bind("[::1]:0").is_err() {
             let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
             assert!(!is_ci, "this test must run in CI, but the host has no IPv6");
             return;
         }
         for listen in ["0.0.0.0:0", "[::]:0"] {
-            let doors = open(listen.parse().unwrap()).unwrap();
-            assert_eq!(doors.len(), 2, "{listen}");
-            for door in &doors {
-                let own = door.tcp.local_addr().unwrap();
-                let asked: SocketAddr = match own {
+            let sockets = open(listen.parse().unwrap()).unwrap();
+            assert_eq!(sockets.len(), 2, "{listen}");
+            for socket in &sockets {
+                let own = socket.tcp.local_addr().unwrap();
+                let destination: SocketAddr = match own {
                     SocketAddr::V4(_) => (Ipv4Addr::LOCALHOST, own.port()).into(),
                     SocketAddr::V6(_) => (Ipv6Addr::LOCALHOST, own.port()).into(),
                 };
-                assert_eq!(echo(&door.udp, asked).await, b"question");
-                tokio::net::TcpStream::connect(asked).await.unwrap();
+                assert_eq!(echo(&socket.udp, destination).await, b"question");
+                tokio::net::TcpStream::connect(destination).await.unwrap();
             }
         }
     }

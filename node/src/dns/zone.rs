@@ -10,7 +10,7 @@ use hickory_proto::rr::{DNSClass, Name, RData, Record, RecordType};
 use raftpool_proto::node::ChallengeText;
 use tokio::sync::watch;
 
-use super::roster::Roster;
+use super::members::Members;
 use crate::config::DnsSection;
 
 /// TTL of per-node address records and NS records.
@@ -19,7 +19,7 @@ const NODE_PREFIX: &str = "node-";
 /// Label under which ACME DNS challenges are published.
 const CHALLENGE_LABEL: &str = "_acme-challenge";
 /// CPU field of the HINFO record that is returned for ANY queries (RFC 8482).
-const ANY_REFUSED: &str = "RFC8482";
+const ANY_HINFO_CPU: &str = "RFC8482";
 /// SOA timers for secondary servers. Zone transfers are disabled, but the fields are mandatory.
 const REFRESH_S: i32 = 3_600;
 const RETRY_S: i32 = 600;
@@ -63,12 +63,12 @@ impl Zone {
         let name_servers = section.name_servers.iter().map(|text| name(text));
         let hostmaster = match &section.hostmaster {
             Some(text) => mailbox(text)?,
-            None => below(&apex, "hostmaster")?,
+            None => subdomain(&apex, "hostmaster")?,
         };
         let texts = section.txt.iter().map(|(owner, texts)| {
             let owner = match owner.as_str() {
                 "@" => apex.clone(),
-                owner => below(&apex, owner)?,
+                owner => subdomain(&apex, owner)?,
             };
             Ok((owner.to_lowercase(), texts.clone()))
         });
@@ -91,31 +91,31 @@ impl Zone {
     /// Returns all TXT values at `name`, or `None` if there are none.
     fn texts_at(&self, name: &Name) -> Option<Vec<String>> {
         let mut texts = self.texts.get(&name.to_lowercase()).cloned();
-        for (_, text) in self.proofs().into_iter().filter(|(at, _)| at == name) {
+        for (_, text) in self.challenge_texts().into_iter().filter(|(at, _)| at == name) {
             texts.get_or_insert_default().push(text);
         }
         texts
     }
 
     /// Returns the owner name and TXT value of each pending ACME challenge.
-    fn proofs(&self) -> Vec<(Name, String)> {
+    fn challenge_texts(&self) -> Vec<(Name, String)> {
         let Some(challenges) = &self.challenges else {
             return Vec::new();
         };
         let challenges = challenges.borrow();
-        let proofs = challenges.iter().filter_map(|one| {
-            let proven = one.name.trim_start_matches("*.");
-            let place = Name::from_ascii(format!("{CHALLENGE_LABEL}.{proven}."));
-            Some((place.ok()?, one.text.clone()))
+        let challenge_texts = challenges.iter().filter_map(|one| {
+            let domain = one.name.trim_start_matches("*.");
+            let owner = Name::from_ascii(format!("{CHALLENGE_LABEL}.{domain}."));
+            Some((owner.ok()?, one.text.clone()))
         });
-        proofs.collect()
+        challenge_texts.collect()
     }
 
     /// Returns whether there are TXT records below `name`, in which case it exists even without
     /// records of its own.
     fn has_names_below(&self, name: &Name) -> bool {
-        let proofs = self.proofs();
-        let mut owners = self.texts.keys().chain(proofs.iter().map(|(at, _)| at));
+        let challenge_texts = self.challenge_texts();
+        let mut owners = self.texts.keys().chain(challenge_texts.iter().map(|(at, _)| at));
         owners.any(|owner| name.zone_of(owner))
     }
 
@@ -125,7 +125,7 @@ impl Zone {
         name: &Name,
         kind: RecordType,
         class: DNSClass,
-        roster: &Roster,
+        member_list: &Members,
     ) -> Reply {
         let is_ours = self.apex.zone_of(name) && class == DNSClass::IN;
         match kind {
@@ -136,37 +136,42 @@ impl Zone {
         // A node that has just started does not know the members yet. Resolvers would cache NODATA
         // or NXDOMAIN, whereas SERVFAIL sends them to another name server.
         let wants_addresses = matches!(kind, RecordType::A | RecordType::AAAA);
-        let is_too_early = match self.node_of(name) {
-            Some(id) => roster.is_open(id),
-            None => wants_addresses && self.pool_at(name, roster).is_some_and(Roster::is_blank),
+        let is_too_early = match self.node_id_of(name) {
+            Some(id) => member_list.is_unresolved(id),
+            None => {
+                wants_addresses
+                    && self.members_at(name, member_list).is_some_and(Members::has_no_addresses)
+            }
         };
         if is_too_early {
             return Reply::failed(ResponseCode::ServFail);
         }
-        match self.records(name, kind, roster) {
-            Some(answers) if answers.is_empty() => {
-                Reply { authority: Some(self.soa(roster)), ..Reply::failed(ResponseCode::NoError) }
-            }
+        match self.records(name, kind, member_list) {
+            Some(answers) if answers.is_empty() => Reply {
+                authority: Some(self.soa(member_list)),
+                ..Reply::failed(ResponseCode::NoError)
+            },
             Some(answers) => Reply {
                 additionals: match kind {
-                    RecordType::NS => self.glue(roster),
+                    RecordType::NS => self.glue(member_list),
                     _ => Vec::new(),
                 },
                 answers,
                 ..Reply::failed(ResponseCode::NoError)
             },
-            None => {
-                Reply { authority: Some(self.soa(roster)), ..Reply::failed(ResponseCode::NXDomain) }
-            }
+            None => Reply {
+                authority: Some(self.soa(member_list)),
+                ..Reply::failed(ResponseCode::NXDomain)
+            },
         }
     }
 
     /// Returns the records of one type at `name`, or `None` if the name does not exist.
-    fn records(&self, name: &Name, kind: RecordType, roster: &Roster) -> Option<Vec<Record>> {
+    fn records(&self, name: &Name, kind: RecordType, member_list: &Members) -> Option<Vec<Record>> {
         let is_apex = *name == self.apex;
         let texts = self.texts_at(name);
-        let node = self.node_of(name).and_then(|id| roster.addresses_of(id));
-        let pool = self.pool_at(name, roster);
+        let node = self.node_id_of(name).and_then(|id| member_list.addresses_of(id));
+        let pool = self.members_at(name, member_list);
         if pool.is_none() && texts.is_none() && node.is_none() && !self.has_names_below(name) {
             return None;
         }
@@ -178,18 +183,18 @@ impl Zone {
             }
         }
         Some(match (kind, node) {
-            (RecordType::A, Some(addresses)) => stable(name, addresses, IpAddr::is_ipv4),
-            (RecordType::AAAA, Some(addresses)) => stable(name, addresses, IpAddr::is_ipv6),
+            (RecordType::A, Some(addresses)) => stable_records(name, addresses, IpAddr::is_ipv4),
+            (RecordType::AAAA, Some(addresses)) => stable_records(name, addresses, IpAddr::is_ipv6),
             (RecordType::NS, _) if is_apex => {
                 let servers = self.name_servers.iter().cloned();
                 let record = |server| record(name, STABLE_TTL_S, RData::NS(NS(server)));
                 servers.map(record).collect()
             }
-            (RecordType::SOA, _) if is_apex => vec![self.soa(roster)],
+            (RecordType::SOA, _) if is_apex => vec![self.soa(member_list)],
             // ANY amplifies the most and no client needs it, so it gets one small record.
             (RecordType::ANY, _) if pool.is_some() || node.is_some() || texts.is_some() => {
-                let refusal = HINFO::new(ANY_REFUSED.into(), String::new());
-                vec![record(name, STABLE_TTL_S, RData::HINFO(refusal))]
+                let hinfo = HINFO::new(ANY_HINFO_CPU.into(), String::new());
+                vec![record(name, STABLE_TTL_S, RData::HINFO(hinfo))]
             }
             (RecordType::TXT, _) => {
                 let texts = texts.into_iter().flatten();
@@ -206,28 +211,28 @@ impl Zone {
     fn shuffled(
         &self,
         name: &Name,
-        roster: &Roster,
+        member_list: &Members,
         is_family: fn(&IpAddr) -> bool,
     ) -> Vec<Record> {
-        let addresses = roster.addresses(is_family).into_iter();
-        addresses.map(|address| record(name, self.ttl_s, data_of(address))).collect()
+        let addresses = member_list.addresses(is_family).into_iter();
+        addresses.map(|address| record(name, self.ttl_s, address_rdata(address))).collect()
     }
 
     /// Returns address records for the name servers that are nodes.
-    fn glue(&self, roster: &Roster) -> Vec<Record> {
+    fn glue(&self, member_list: &Members) -> Vec<Record> {
         let glue = self.name_servers.iter().filter_map(|server| {
-            let addresses = roster.addresses_of(self.node_of(server)?)?;
-            Some(stable(server, addresses, |_| true))
+            let addresses = member_list.addresses_of(self.node_id_of(server)?)?;
+            Some(stable_records(server, addresses, |_| true))
         });
         glue.flatten().collect()
     }
 
-    fn soa(&self, roster: &Roster) -> Record {
+    fn soa(&self, member_list: &Members) -> Record {
         let primary = self.name_servers.first().unwrap_or(&self.apex);
         let soa = SOA::new(
             primary.clone(),
             self.hostmaster.clone(),
-            roster.serial,
+            member_list.serial,
             REFRESH_S,
             RETRY_S,
             EXPIRE_S,
@@ -237,10 +242,10 @@ impl Zone {
     }
 
     /// Returns the nodes that `name` resolves to, if it is the pool's domain or a coin's name.
-    fn pool_at<'a>(&self, name: &Name, roster: &'a Roster) -> Option<&'a Roster> {
+    fn members_at<'a>(&self, name: &Name, member_list: &'a Members) -> Option<&'a Members> {
         match *name == self.apex {
-            true => Some(roster),
-            false => roster.of_coin(&self.label_of(name)?),
+            true => Some(member_list),
+            false => member_list.for_coin(&self.label_of(name)?),
         }
     }
 
@@ -254,7 +259,7 @@ impl Zone {
     }
 
     /// Parses the ID from `node-N` directly below the apex.
-    fn node_of(&self, name: &Name) -> Option<u64> {
+    fn node_id_of(&self, name: &Name) -> Option<u64> {
         let label = self.label_of(name)?;
         let id = label.strip_prefix(NODE_PREFIX)?;
         // Accept only the canonical spelling, so that each node has one name.
@@ -268,16 +273,20 @@ impl Reply {
     }
 }
 
-fn stable(name: &Name, addresses: &[IpAddr], is_family: fn(&IpAddr) -> bool) -> Vec<Record> {
+fn stable_records(
+    name: &Name,
+    addresses: &[IpAddr],
+    is_family: fn(&IpAddr) -> bool,
+) -> Vec<Record> {
     let addresses = addresses.iter().copied().filter(is_family);
-    addresses.map(|address| record(name, STABLE_TTL_S, data_of(address))).collect()
+    addresses.map(|address| record(name, STABLE_TTL_S, address_rdata(address))).collect()
 }
 
 fn record(name: &Name, ttl_s: u32, data: RData) -> Record {
     Record::from_rdata(name.clone(), ttl_s, data)
 }
 
-fn data_of(address: IpAddr) -> RData {
+fn address_rdata(address: IpAddr) -> RData {
     match address {
         IpAddr::V4(address) => RData::A(A(address)),
         IpAddr::V6(address) => RData::AAAA(AAAA(address)),
@@ -286,10 +295,10 @@ fn data_of(address: IpAddr) -> RData {
 
 /// Parses a fully qualified name, with or without the trailing dot.
 fn name(text: &str) -> Result<Name, ZoneError> {
-    let mut name = Name::from_ascii(text).map_err(|error| problem(text, &error))?;
+    let mut name = Name::from_ascii(text).map_err(|error| zone_error(text, &error))?;
     name.set_fqdn(true);
     match name.is_root() {
-        true => Err(problem(text, &"the zone cannot be the DNS root")),
+        true => Err(zone_error(text, &"the zone cannot be the DNS root")),
         false => Ok(name),
     }
 }
@@ -297,23 +306,23 @@ fn name(text: &str) -> Result<Name, ZoneError> {
 /// Parses a mailbox name, in which DNS represents the `@` as a dot.
 fn mailbox(text: &str) -> Result<Name, ZoneError> {
     match text.split_once('@') {
-        Some((person, domain)) => name(&format!("{}.{domain}", person.replace('.', "\\."))),
+        Some((local_part, domain)) => name(&format!("{}.{domain}", local_part.replace('.', "\\."))),
         None => name(text),
     }
 }
 
-fn below(apex: &Name, text: &str) -> Result<Name, ZoneError> {
-    let name = Name::from_ascii(text).map_err(|error| problem(text, &error))?;
-    name.append_domain(apex).map_err(|error| problem(text, &error))
+fn subdomain(apex: &Name, text: &str) -> Result<Name, ZoneError> {
+    let name = Name::from_ascii(text).map_err(|error| zone_error(text, &error))?;
+    name.append_domain(apex).map_err(|error| zone_error(text, &error))
 }
 
-fn problem(text: &str, reason: &dyn std::fmt::Display) -> ZoneError {
+fn zone_error(text: &str, reason: &dyn std::fmt::Display) -> ZoneError {
     ZoneError { text: text.to_owned(), reason: reason.to_string() }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::roster::Host;
+    use super::super::members::Host;
     use super::*;
 
     fn zone() -> Zone {
@@ -326,7 +335,7 @@ mod tests {
         Zone::new(&toml::from_str(section).unwrap()).unwrap()
     }
 
-    fn roster() -> Roster {
+    fn member_list() -> Members {
         let host = |id: u8, is_ready| Host {
             id: id.into(),
             addresses: vec![
@@ -337,12 +346,12 @@ mod tests {
             is_ready,
             connections: 0,
         };
-        Roster::new(vec![host(1, true), host(2, false), host(3, true)])
+        Members::new(vec![host(1, true), host(2, false), host(3, true)])
     }
 
-    fn ask(text: &str, kind: RecordType) -> (ResponseCode, Vec<String>, bool) {
+    fn query(text: &str, kind: RecordType) -> (ResponseCode, Vec<String>, bool) {
         let name = Name::from_ascii(text).unwrap();
-        let reply = zone().reply(&name, kind, DNSClass::IN, &roster());
+        let reply = zone().reply(&name, kind, DNSClass::IN, &member_list());
         let mut answers: Vec<_> =
             reply.answers.iter().map(|record| record.data.to_string()).collect();
         answers.sort();
@@ -350,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_coin_points_to_the_nodes_that_serve_it() {
+    fn coin_name_resolves_to_nodes_serving_the_coin() {
         let host = |id: u8| Host {
             id: id.into(),
             addresses: vec![IpAddr::from([192, 0, 2, id])],
@@ -358,66 +367,69 @@ mod tests {
             is_ready: id == 2,
             connections: 0,
         };
-        let reply = |text: &str, roster: &Roster| {
+        let reply = |text: &str, roster: &Members| {
             let name = Name::from_ascii(text).unwrap();
             zone().reply(&name, RecordType::A, DNSClass::IN, roster)
         };
         let coins = BTreeMap::from([("other".to_owned(), vec![host(1), host(2)])]);
-        let answers = reply("Other.pool.example.", &roster().with_coins(coins)).answers;
+        let answers = reply("Other.pool.example.", &member_list().with_coins(coins)).answers;
         let addresses: Vec<_> = answers.iter().map(|it| it.data.to_string()).collect();
         assert_eq!(addresses, ["192.0.2.2"]);
-        let code = |roster: &Roster| reply("xelis.pool.example.", roster).code;
-        assert_eq!(code(&roster()), ResponseCode::NXDomain);
-        assert_eq!(code(&Roster::default()), ResponseCode::ServFail);
+        let code = |roster: &Members| reply("xelis.pool.example.", roster).code;
+        assert_eq!(code(&member_list()), ResponseCode::NXDomain);
+        assert_eq!(code(&Members::default()), ResponseCode::ServFail);
     }
 
     #[test]
-    fn the_zone_answers_for_its_names_and_kinds_and_says_what_does_not_exist() {
+    fn zone_returns_records_and_negative_responses() {
         use ResponseCode::{NXDomain, NoError, Refused};
         let found = |answers: &[&str]| {
             let answers = answers.iter().map(|text| (*text).to_owned()).collect();
             (NoError, answers, false)
         };
         let none = |code, has_soa| (code, Vec::new(), has_soa);
-        assert_eq!(ask("pool.example.", RecordType::A), found(&["192.0.2.1", "192.0.2.3"]));
-        assert_eq!(ask("POOL.example.", RecordType::AAAA), found(&["2001:db8::1", "2001:db8::3"]));
-        // A node's own name still resolves while the node is not ready.
-        assert_eq!(ask("Node-2.pool.example.", RecordType::A), found(&["192.0.2.2"]));
-        let servers = found(&["node-1.pool.example.", "ns.other.example."]);
-        assert_eq!(ask("pool.example.", RecordType::NS), servers);
+        assert_eq!(query("pool.example.", RecordType::A), found(&["192.0.2.1", "192.0.2.3"]));
         assert_eq!(
-            ask("_acme-challenge.www.pool.example.", RecordType::TXT),
+            query("POOL.example.", RecordType::AAAA),
+            found(&["2001:db8::1", "2001:db8::3"])
+        );
+        // A node's own name still resolves while the node is not ready.
+        assert_eq!(query("Node-2.pool.example.", RecordType::A), found(&["192.0.2.2"]));
+        let servers = found(&["node-1.pool.example.", "ns.other.example."]);
+        assert_eq!(query("pool.example.", RecordType::NS), servers);
+        assert_eq!(
+            query("_acme-challenge.www.pool.example.", RecordType::TXT),
             found(&["one", "two"])
         );
-        assert_eq!(ask("pool.example.", RecordType::SOA).1.len(), 1);
-        assert_eq!(ask("pool.example.", RecordType::MX), none(NoError, true));
-        assert_eq!(ask("www.pool.example.", RecordType::A), none(NoError, true));
+        assert_eq!(query("pool.example.", RecordType::SOA).1.len(), 1);
+        assert_eq!(query("pool.example.", RecordType::MX), none(NoError, true));
+        assert_eq!(query("www.pool.example.", RecordType::A), none(NoError, true));
         for missing in ["node-4.pool.example.", "node-01.pool.example.", "x.pool.example."] {
-            assert_eq!(ask(missing, RecordType::A), none(NXDomain, true), "{missing}");
+            assert_eq!(query(missing, RecordType::A), none(NXDomain, true), "{missing}");
         }
         for foreign in ["example.", "other.example.", "notpool.example.", "."] {
-            assert_eq!(ask(foreign, RecordType::A), none(Refused, false), "{foreign}");
+            assert_eq!(query(foreign, RecordType::A), none(Refused, false), "{foreign}");
         }
-        assert_eq!(ask("pool.example.", RecordType::AXFR), none(Refused, false));
-        let refusal = found(&["RFC8482 "]);
+        assert_eq!(query("pool.example.", RecordType::AXFR), none(Refused, false));
+        let hinfo = found(&["RFC8482 "]);
         for name in ["pool.example.", "node-2.pool.example."] {
-            assert_eq!(ask(name, RecordType::ANY), refusal, "{name}");
+            assert_eq!(query(name, RecordType::ANY), hinfo, "{name}");
         }
-        assert_eq!(ask("x.pool.example.", RecordType::ANY), none(NXDomain, true));
+        assert_eq!(query("x.pool.example.", RecordType::ANY), none(NXDomain, true));
     }
 
     #[test]
-    fn what_an_authority_asks_for_is_answered_beside_what_is_configured() {
-        let (texts, told) = watch::channel(Vec::new());
-        let zone = zone().with_challenges(told);
-        let ask = |text: &str| {
+    fn acme_challenges_are_merged_with_configured_txt_records() {
+        let (texts, receiver) = watch::channel(Vec::new());
+        let zone = zone().with_challenges(receiver);
+        let query = |text: &str| {
             let name = Name::from_ascii(text).unwrap();
-            let reply = zone.reply(&name, RecordType::TXT, DNSClass::IN, &roster());
+            let reply = zone.reply(&name, RecordType::TXT, DNSClass::IN, &member_list());
             let answers = reply.answers.iter().map(|record| record.data.to_string());
             (reply.code, answers.collect::<Vec<_>>())
         };
         let nothing = (ResponseCode::NXDomain, Vec::new());
-        assert_eq!(ask("_acme-challenge.pool.example."), nothing);
+        assert_eq!(query("_acme-challenge.pool.example."), nothing);
         let challenge =
             |name: &str, text: &str| ChallengeText { name: name.into(), text: text.into() };
         texts.send_replace(vec![
@@ -431,44 +443,44 @@ mod tests {
             (ResponseCode::NoError, texts)
         };
         let apex = found(&["plain", "wild"]);
-        assert_eq!(ask("_ACME-challenge.pool.example."), apex);
-        let below = found(&["one", "two", "three"]);
-        assert_eq!(ask("_acme-challenge.www.pool.example."), below);
+        assert_eq!(query("_ACME-challenge.pool.example."), apex);
+        let subdomain = found(&["one", "two", "three"]);
+        assert_eq!(query("_acme-challenge.www.pool.example."), subdomain);
         // Some resolvers query the parent name first, and assume that nothing exists below an
         // NXDOMAIN.
-        assert_eq!(ask("eu.pool.example."), found(&[]));
+        assert_eq!(query("eu.pool.example."), found(&[]));
     }
 
     #[test]
-    fn a_node_that_knows_of_nobody_yet_does_not_say_that_there_is_nobody() {
-        let ask = |text, kind, roster: &Roster| {
+    fn unknown_members_yield_servfail_instead_of_nxdomain() {
+        let query = |text, kind, member_list: &Members| {
             let name = Name::from_ascii(text).unwrap();
-            zone().reply(&name, kind, DNSClass::IN, roster).code
+            zone().reply(&name, kind, DNSClass::IN, member_list).code
         };
-        let nobody = Roster::default();
-        assert_eq!(ask("pool.example.", RecordType::A, &nobody), ResponseCode::ServFail);
-        assert_eq!(ask("pool.example.", RecordType::SOA, &nobody), ResponseCode::NoError);
-        let other = ask("x.pool.example.", RecordType::A, &nobody);
+        let empty = Members::default();
+        assert_eq!(query("pool.example.", RecordType::A, &empty), ResponseCode::ServFail);
+        assert_eq!(query("pool.example.", RecordType::SOA, &empty), ResponseCode::NoError);
+        let other = query("x.pool.example.", RecordType::A, &empty);
         assert_eq!(other, ResponseCode::NXDomain);
         for kind in [RecordType::A, RecordType::TXT, RecordType::ANY] {
-            let code = ask("node-1.pool.example.", kind, &nobody);
+            let code = query("node-1.pool.example.", kind, &empty);
             assert_eq!(code, ResponseCode::ServFail, "{kind}");
         }
         // A member that has not reported yet does have an address, whereas a non-member has none.
-        let silent =
+        let unreported =
             Host { id: 2, addresses: Vec::new(), is_known: false, is_ready: false, connections: 0 };
-        let some = Roster::new(vec![silent]);
+        let some = Members::new(vec![unreported]);
         let answers = [
             ("node-2.pool.example.", ResponseCode::ServFail),
             ("node-3.pool.example.", ResponseCode::NXDomain),
         ];
         for (name, code) in answers {
-            assert_eq!(ask(name, RecordType::A, &some), code, "{name}");
+            assert_eq!(query(name, RecordType::A, &some), code, "{name}");
         }
     }
 
     #[test]
-    fn a_mailbox_is_taken_with_its_at_sign() {
+    fn mailbox_accepts_email_and_dns_notation() {
         for text in ["ann.lee@pool.example", "ann\\.lee.pool.example."] {
             let mailbox = mailbox(text).unwrap();
             assert_eq!(
@@ -479,12 +491,12 @@ mod tests {
     }
 
     #[test]
-    fn name_servers_that_are_nodes_come_with_their_addresses() {
+    fn ns_response_includes_glue_for_nodes() {
         let apex = Name::from_ascii("pool.example.").unwrap();
-        let reply = zone().reply(&apex, RecordType::NS, DNSClass::IN, &roster());
+        let reply = zone().reply(&apex, RecordType::NS, DNSClass::IN, &member_list());
         let glue: Vec<_> = reply.additionals.iter().map(|record| record.data.to_string()).collect();
         assert_eq!(glue, ["192.0.2.1", "2001:db8::1"]);
-        let chaos = zone().reply(&apex, RecordType::A, DNSClass::CH, &roster());
+        let chaos = zone().reply(&apex, RecordType::A, DNSClass::CH, &member_list());
         assert_eq!(chaos.code, ResponseCode::Refused);
     }
 }

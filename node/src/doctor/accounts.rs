@@ -1,13 +1,13 @@
 //! Checks the key and credential files for accounts and notifications. Sends nothing.
 
-use super::finding::{Finding, chain_of};
+use super::finding::{Finding, error_chain};
 use crate::config::RawConfig;
 
 pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
     let advice = "run `raftpool config reference` for a description of every key";
-    let doubts = config.doubts_about_accounts().into_iter();
-    let doubts = doubts.map(|doubt| Finding::warning("configuration", doubt, advice));
-    let mut findings: Vec<_> = doubts.collect();
+    let warnings = config.account_warnings().into_iter();
+    let warnings = warnings.map(|warning| Finding::warning("configuration", warning, advice));
+    let mut findings: Vec<_> = warnings.collect();
     let Some(section) = &config.accounts else {
         return findings;
     };
@@ -18,26 +18,26 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
         }
         Err(error) => Finding::problem(
             "accounts",
-            chain_of(error),
+            error_chain(error),
             "copy the key file from another node, and run this command as a user who can read it; \
              for a new pool, generate it with `raftpool account create-key`",
         ),
     });
-    findings.push(match config.ways().map(|ways| ways.offered()) {
-        Ok(ways) if ways.is_empty() => {
+    findings.push(match config.transports().map(|transports| transports.offered()) {
+        Ok(transports) if transports.is_empty() => {
             Finding::fine("notifications", "no notification channel is configured")
         }
-        Ok(ways) => {
-            let names: Vec<_> = ways.iter().map(|way| way.name()).collect();
-            let seen = format!(
+        Ok(transports) => {
+            let names: Vec<_> = transports.iter().map(|transport| transport.name()).collect();
+            let message = format!(
                 "configured channels: {}; test one with `raftpool notification test`",
                 names.join(", ")
             );
-            Finding::fine("notifications", seen)
+            Finding::fine("notifications", message)
         }
         Err(error) => Finding::problem(
             "notifications",
-            chain_of(error),
+            error_chain(error),
             "correct the configuration, and run this command as a user who can read the \
              credential files",
         ),

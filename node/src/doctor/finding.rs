@@ -66,23 +66,23 @@ fn released_subject<S: Serializer>(subject: &str, serializer: S) -> Result<S::Ok
 }
 
 /// Formats the findings for the terminal.
-pub(crate) fn listing(findings: &[Finding]) -> String {
+pub(crate) fn format_findings(findings: &[Finding]) -> String {
     let mut text = String::new();
     for finding in findings {
-        let word = match finding.severity {
+        let label = match finding.severity {
             Severity::Problem => "PROBLEM",
             Severity::Warning => "warning",
             Severity::Fine => "fine",
         };
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "{word:<8} {}: {}", finding.subject, finding.seen);
+        let _ = writeln!(text, "{label:<8} {}: {}", finding.subject, finding.seen);
         if let Some(advice) = &finding.advice {
             let _ = writeln!(text, "         -> {advice}");
         }
     }
     let count = |severity| {
-        let alike = findings.iter().filter(|finding| finding.severity == severity);
-        alike.count()
+        let matching = findings.iter().filter(|finding| finding.severity == severity);
+        matching.count()
     };
     let (problems, warnings) = (count(Severity::Problem), count(Severity::Warning));
     let _ = writeln!(text, "{problems} problems, {warnings} warnings");
@@ -90,8 +90,8 @@ pub(crate) fn listing(findings: &[Finding]) -> String {
 }
 
 /// Formats an error and its causes on one line.
-pub(crate) fn chain_of(error: impl Into<anyhow::Error>) -> String {
-    crate::words::chain_of(&error.into())
+pub(crate) fn error_chain(error: impl Into<anyhow::Error>) -> String {
+    crate::formatting::error_chain(&error.into())
 }
 
 #[cfg(test)]
@@ -103,7 +103,7 @@ mod tests {
         for (shown, in_json) in [("notifications", "notices"), ("clock", "clock")] {
             let finding = Finding::fine(shown, "text");
             assert_eq!(serde_json::to_value(&finding).unwrap()["subject"], in_json);
-            assert!(listing(&[finding]).contains(&format!(" {shown}: text")));
+            assert!(format_findings(&[finding]).contains(&format!(" {shown}: text")));
         }
     }
 }

@@ -4,7 +4,7 @@ use raftpool_gateway::ProviderError;
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
 
-use super::finding::{Finding, chain_of};
+use super::finding::{Finding, error_chain};
 use crate::config::RawConfig;
 
 pub(crate) async fn examine(config: &RawConfig) -> Vec<Finding> {
@@ -23,7 +23,7 @@ async fn examine_provider(config: &RawConfig, id: ProviderId) -> Option<Finding>
         Err(error) => {
             let advice = "correct the configuration, and run this command as a user who can read \
                           the secret file";
-            return Some(Finding::problem(&subject, chain_of(error), advice));
+            return Some(Finding::problem(&subject, error_chain(error), advice));
         }
     };
     let is_sandbox = config.is_sandbox(id);

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use tokio::net::{TcpListener, UdpSocket};
 
-use super::finding::{Finding, chain_of};
+use super::finding::{Finding, error_chain};
 use crate::config::Config;
 use crate::disk::{Level, Space};
-use crate::system::{OTHER_FILES, allow_open_files};
+use crate::system::{OTHER_FILES, raise_open_file_limit};
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
 const SYNCS: usize = 50;
@@ -22,11 +22,11 @@ const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
 
 /// Runs the checks that also apply while a node is running.
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
-    let mut findings = vec![space(&existing(&config.raw.node.data_directory))];
+    let mut findings = vec![space(&nearest_existing(&config.raw.node.data_directory))];
     if let Some(backup) = &config.raw.backup {
         findings.push(Finding {
             subject: "backup space".into(),
-            ..space(&existing(&backup.directory))
+            ..space(&nearest_existing(&backup.directory))
         });
     }
     findings
@@ -36,22 +36,22 @@ pub(super) fn examine(config: &Config) -> Vec<Finding> {
 /// latency in its metrics, and would be slowed by the benchmark.
 pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
     let mut findings = vec![
-        open_files(config.raw.stratum.connections_max as u64),
-        speed(&existing(&config.raw.node.data_directory)),
+        check_open_files(config.raw.stratum.connections_max as u64),
+        check_disk_speed(&nearest_existing(&config.raw.node.data_directory)),
     ];
-    findings.extend(ports(config).await);
+    findings.extend(check_ports(config).await);
     findings
 }
 
 /// Returns `directory`, or its nearest existing ancestor.
-fn existing(directory: &Path) -> PathBuf {
+fn nearest_existing(directory: &Path) -> PathBuf {
     let mut ancestors = directory.ancestors();
     let found = ancestors.find(|ancestor| ancestor.is_dir());
     found.unwrap_or(Path::new(".")).to_owned()
 }
 
-fn open_files(connections: u64) -> Finding {
-    match allow_open_files(connections + OTHER_FILES) {
+fn check_open_files(connections: u64) -> Finding {
+    match raise_open_file_limit(connections + OTHER_FILES) {
         Ok(()) => Finding::fine(
             "open files",
             format!("the limit is sufficient for {connections} connections"),
@@ -72,36 +72,36 @@ fn space(directory: &Path) -> Finding {
         Ok(space) => space,
         Err(error) => return Finding::problem("disk space", format!("{shown}: {error}"), advice),
     };
-    let seen = format!("{} MiB free at {shown}", space.free_bytes >> 20);
+    let message = format!("{} MiB free at {shown}", space.free_bytes >> 20);
     match space.level(0) {
-        Level::Full => Finding::problem("disk space", seen, advice),
-        Level::Low => Finding::warning("disk space", seen, advice),
-        Level::Enough => Finding::fine("disk space", seen),
+        Level::Full => Finding::problem("disk space", message, advice),
+        Level::Low => Finding::warning("disk space", message, advice),
+        Level::Enough => Finding::fine("disk space", message),
     }
 }
 
-fn speed(directory: &Path) -> Finding {
+fn check_disk_speed(directory: &Path) -> Finding {
     let advice =
         "use a local SSD with fast, durable writes, because every share waits for an fsync";
     let mut times = match sync_times(directory) {
         Ok(times) => times,
         Err(error) => {
-            let seen = format!("cannot write to {}: {error}", directory.display());
+            let message = format!("cannot write to {}: {error}", directory.display());
             let advice = "run this command as the node's user, and give that user write access to \
                           the directory";
-            return Finding::problem("disk speed", seen, advice);
+            return Finding::problem("disk speed", message, advice);
         }
     };
     times.sort_unstable();
     let (median, longest) = (times[times.len() / 2], times[times.len() - 1]);
-    let seen =
+    let message =
         format!("fsync latency over {SYNCS} writes: median {median:.1?}, maximum {longest:.1?}");
     if median >= SYNC_TOO_SLOW {
-        Finding::problem("disk speed", seen, advice)
+        Finding::problem("disk speed", message, advice)
     } else if median >= SYNC_SLOW || longest >= SYNC_TOO_SLOW {
-        Finding::warning("disk speed", seen, advice)
+        Finding::warning("disk speed", message, advice)
     } else {
-        Finding::fine("disk speed", seen)
+        Finding::fine("disk speed", message)
     }
 }
 
@@ -125,9 +125,9 @@ fn measure(mut file: File) -> std::io::Result<Vec<Duration>> {
 }
 
 /// Briefly binds every listen address.
-async fn ports(config: &Config) -> Vec<Finding> {
+async fn check_ports(config: &Config) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for (key, address) in config.raw.listening() {
+    for (key, address) in config.raw.listeners() {
         let mut bound = TcpListener::bind(address).await.map(drop);
         if key == "dns.listen" && bound.is_ok() {
             bound = UdpSocket::bind(address).await.map(drop);
@@ -136,7 +136,7 @@ async fn ports(config: &Config) -> Vec<Finding> {
             Ok(()) => Finding::fine(&key, format!("{address} is available")),
             Err(error) => Finding::problem(
                 &key,
-                format!("{address}: {}", chain_of(error)),
+                format!("{address}: {}", error_chain(error)),
                 "stop the process that uses this port, choose another address, or allow binding \
                  to ports below 1024 (CAP_NET_BIND_SERVICE)",
             ),

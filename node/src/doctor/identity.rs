@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::StillBooks;
+use raftpool_store::OfflineLedger;
 
 use super::finding::Finding;
 use crate::admin_client::AdminClient;
@@ -23,10 +23,10 @@ pub(super) async fn examine(
         };
         let mismatch = stored.as_ref().and_then(|it| coin.identity_mismatch(it));
         if let Some((key, configured, stored)) = mismatch {
-            let seen = format!("{configured} is configured, but the ledger has {stored}");
+            let message = format!("{configured} is configured, but the ledger has {stored}");
             let advice = "correct the configuration and restart the node, or change the ledger's \
                           value with `raftpool pool move-wallet` (docs/setup/coins.md)";
-            findings.push(Finding::problem(&key, seen, advice));
+            findings.push(Finding::problem(&key, message, advice));
         }
     }
     findings
@@ -39,7 +39,7 @@ async fn settings_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Set
 }
 
 fn settings_on_disk(config: &Config, coin: &CoinConfig) -> Option<Settings> {
-    let ledger = StillBooks::open(&config.raw.node.data_directory).ok()??;
+    let ledger = OfflineLedger::open(&config.raw.node.data_directory).ok()??;
     let id = coin.kind.coin().params.id;
     let settings = ledger.read(|state| LedgerView::new(state).in_coin(id, |view| view.settings()));
     settings.ok()?

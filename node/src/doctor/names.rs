@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use raftpool_raft::certificates::CertificateStore;
-use raftpool_raft::{CertificateError, Identity, certified_name, look_up_peer};
+use raftpool_raft::{CertificateError, Identity, certified_name, resolve_peer};
 use raftpool_stratum::ServerCertificate;
 
-use super::finding::{Finding, chain_of};
-use crate::config::{Config, faults};
+use super::finding::{Finding, error_chain};
+use crate::config::{Config, certificate_check};
+use crate::formatting::duration;
 use crate::system::now_ms;
-use crate::words::duration;
 
 const DAY_MS: u64 = 86_400_000;
 /// Matches the threshold of the `CertificateExpiring` alert.
@@ -23,53 +23,54 @@ pub(super) async fn examine(config: &Config) -> Vec<Finding> {
             findings.push(name("cluster.peers", peer).await);
         }
         let data = &config.raw.node.data_directory;
-        let found = node_certificate(&cluster.certificates, data, config.raw.node.id);
-        findings.push(certificate("cluster.certificates", found));
+        let found = node_certificate_expiry(&cluster.certificates, data, config.raw.node.id);
+        findings.push(check_expiry("cluster.certificates", found));
     }
     if let Some(tls) = &config.raw.stratum.tls {
         let found = ServerCertificate::open(&tls.certificate, &tls.key);
         let expires = found.map(|found| found.expires_at_ms());
-        findings.push(certificate("stratum.tls", expires.map_err(chain_of)));
+        findings.push(check_expiry("stratum.tls", expires.map_err(error_chain)));
     }
-    findings.extend(certificate_of_api(config));
+    findings.extend(check_api_certificate(config));
     findings
 }
 
-fn certificate_of_api(config: &Config) -> Vec<Finding> {
+fn check_api_certificate(config: &Config) -> Vec<Finding> {
     let Some(tls) = &config.raw.api.tls else {
         return Vec::new();
     };
     let [chain, key] = tls.files(&config.raw.node.data_directory);
     if tls.acme.is_some() && !chain.exists() {
-        let seen = "the ACME certificate has not been issued yet";
-        return vec![Finding::warning("api.tls", seen, "check the leader's log for the cause")];
+        let message = "the ACME certificate has not been issued yet";
+        return vec![Finding::warning("api.tls", message, "check the leader's log for the cause")];
     }
     let found = ServerCertificate::open(&chain, &key);
     let expires = found.map(|found| found.expires_at_ms());
-    let mut findings = vec![certificate("api.tls", expires.map_err(chain_of))];
+    let mut findings = vec![check_expiry("api.tls", expires.map_err(error_chain))];
     let api_url = config.raw.public.api_url.as_deref();
-    let faults = faults::unseen_by_tls(&chain, &key, api_url);
+    let faults = certificate_check::non_fatal_problems(&chain, &key, api_url);
     let faults = faults.into_iter();
-    findings.extend(faults.map(|fault| Finding::warning("api.tls", fault.seen, fault.advice)));
+    findings
+        .extend(faults.map(|fault| Finding::warning("api.tls", fault.description, fault.advice)));
     findings
 }
 
 async fn name(key: &str, address: &str) -> Finding {
-    match look_up_peer(address).await {
+    match resolve_peer(address).await {
         Ok(found) => {
             let found: Vec<_> = found.iter().map(ToString::to_string).collect();
             Finding::fine(key, format!("{address} resolves to {}", found.join(", ")))
         }
         Err(error) => Finding::problem(
             key,
-            chain_of(error),
+            error_chain(error),
             "correct the host name, or check this host's DNS resolver configuration",
         ),
     }
 }
 
 /// Returns the earlier of the node certificate's and the CA certificate's expiry times.
-fn node_certificate(directory: &Path, data: &Path, node_id: u64) -> Result<u64, String> {
+fn node_certificate_expiry(directory: &Path, data: &Path, node_id: u64) -> Result<u64, String> {
     let read = || -> Result<_, CertificateError> {
         let name = certified_name(directory)?;
         let identity = Identity { cluster_id: name.cluster_id, node_id };
@@ -77,20 +78,20 @@ fn node_certificate(directory: &Path, data: &Path, node_id: u64) -> Result<u64, 
         let store = CertificateStore::open_renewed(directory, data, identity, None)?;
         Ok(store.node_expires_at_ms().min(store.authority_expires_at_ms()))
     };
-    read().map_err(chain_of)
+    read().map_err(error_chain)
 }
 
-fn certificate(key: &str, expires_at_ms: Result<u64, String>) -> Finding {
+fn check_expiry(key: &str, expires_at_ms: Result<u64, String>) -> Finding {
     let advice = "renew the certificate (`raftpool cluster issue` for node certificates); a \
                   running node reloads the files automatically";
     let left_ms = match expires_at_ms {
         Ok(expires_at_ms) => expires_at_ms.saturating_sub(now_ms()),
         Err(error) => return Finding::problem(key, error, "install a valid certificate"),
     };
-    let seen = format!("valid for another {}", duration(left_ms));
+    let message = format!("valid for another {}", duration(left_ms));
     match left_ms {
         0 => Finding::problem(key, "the certificate has expired", advice),
-        1..EXPIRY_NEAR_MS => Finding::warning(key, seen, advice),
-        _ => Finding::fine(key, seen),
+        1..EXPIRY_NEAR_MS => Finding::warning(key, message, advice),
+        _ => Finding::fine(key, message),
     }
 }

@@ -5,35 +5,38 @@ use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::panel::{HealthFinding, Severity};
 use raftpool_api::{At, paths};
 
-use super::finding::{Finding, chain_of};
-use crate::admin_client::{AdminClient, is_not_running, is_unreadable};
+use super::finding::{Finding, error_chain};
+use crate::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use crate::disk::forecast_text;
 use crate::node::KEY_FAULT;
 use crate::pool_coin::PoolCoin;
 
 /// The result of examining the local node.
-pub(super) struct Seen {
+pub(super) struct NodeDiagnosis {
     pub(super) is_running: bool,
     pub(super) findings: Vec<Finding>,
 }
 
-pub(super) async fn examine(client: &AdminClient) -> Seen {
+pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
     let mut findings = match client.get(paths::CLUSTER).await {
-        Ok(status) => of_cluster(&status),
+        Ok(status) => cluster_findings(&status),
         Err(error) if is_not_running(&error) => {
-            let seen = "not running; checking the host instead";
-            return Seen { is_running: false, findings: vec![Finding::fine("node", seen)] };
+            let message = "not running; checking the host instead";
+            return NodeDiagnosis {
+                is_running: false,
+                findings: vec![Finding::fine("node", message)],
+            };
         }
-        Err(error) if is_unreadable(&error) => {
+        Err(error) if is_invalid_response(&error) => {
             let advice = "use the same raftpool version as the running node";
-            vec![Finding::problem("cluster", chain_of(error), advice)]
+            vec![Finding::problem("cluster", error_chain(error), advice)]
         }
         Err(error) => {
             let advice =
                 "run this command as the node's user; if the node is unresponsive, check its log";
-            return Seen {
+            return NodeDiagnosis {
                 is_running: true,
-                findings: vec![Finding::problem("node", chain_of(error), advice)],
+                findings: vec![Finding::problem("node", error_chain(error), advice)],
             };
         }
     };
@@ -43,69 +46,69 @@ pub(super) async fn examine(client: &AdminClient) -> Seen {
         let client = client.for_coin(coin);
         let coin = client.coin();
         match client.get(paths::STATUS).await {
-            Ok(At { value: status, .. }) => findings.extend(of_payouts(&status, coin)),
+            Ok(At { value: status, .. }) => findings.extend(payout_findings(&status, coin)),
             Err(error) => {
                 let advice = "check the node's log: it cannot read its ledger";
                 let subject = coin.key("payouts");
-                findings.push(Finding::problem(&subject, chain_of(error), advice));
+                findings.push(Finding::problem(&subject, error_chain(error), advice));
             }
         }
     }
-    Seen { is_running: true, findings }
+    NodeDiagnosis { is_running: true, findings }
 }
 
-fn of_cluster(status: &ClusterStatus) -> Vec<Finding> {
+fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
     let advice = "run `raftpool cluster status` to see every node; see ops/runbooks for remedies";
     if !status.is_member {
-        let seen = status.waiting_for.clone();
-        let seen = seen.unwrap_or_else(|| "the node is not a member of a cluster".into());
+        let message = status.waiting_for.clone();
+        let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
         let advice = "bootstrap a cluster with `raftpool cluster init`, or add this node to one \
                       with `raftpool cluster add`";
-        return vec![Finding::warning("cluster", seen, advice)];
+        return vec![Finding::warning("cluster", message, advice)];
     }
-    let mut findings: Vec<_> = status.findings.iter().map(of_finding).collect();
+    let mut findings: Vec<_> = status.findings.iter().map(convert_finding).collect();
     // Older versions report only the textual problems.
     if findings.is_empty() {
-        let of_problem = |problem: &String| match status.health {
+        let to_finding = |problem: &String| match status.health {
             Health::NoQuorum => Finding::problem("cluster", problem, advice),
             _ => Finding::warning("cluster", problem, advice),
         };
-        findings.extend(status.problems.iter().map(of_problem));
+        findings.extend(status.problems.iter().map(to_finding));
     }
-    findings.extend(of_capacity(status));
-    findings.extend(of_disks(status));
+    findings.extend(capacity_finding(status));
+    findings.extend(disk_findings(status));
     if status.health == Health::Healthy {
         let nodes = status.nodes.len();
         findings.push(Finding::fine("cluster", format!("{nodes} nodes, all healthy")));
     }
-    findings.extend(of_distances(status));
-    findings.extend(of_keys(status));
+    findings.extend(latency_finding(status));
+    findings.extend(key_finding(status));
     findings
 }
 
-fn of_capacity(status: &ClusterStatus) -> Option<Finding> {
+fn capacity_finding(status: &ClusterStatus) -> Option<Finding> {
     let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
     let gauges = &own.vitals.as_ref()?.gauges;
-    let seen = format!(
+    let message = format!(
         "{} % of capacity ({} shares per second) in use; one share every {:.1} s per worker",
         gauges.verification_percent?,
         gauges.verification_capacity?,
         gauges.share_interval_ms? as f64 / 1_000.0
     );
-    Some(Finding::fine("verification", seen))
+    Some(Finding::fine("verification", message))
 }
 
 /// Lists the disk forecasts. A forecast that is too short also appears among the cluster's
 /// findings.
-fn of_disks(status: &ClusterStatus) -> Vec<Finding> {
+fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
     let own = status.nodes.iter().filter(|node| node.id == status.node_id);
-    let vitals = own.filter_map(|node| node.vitals.as_ref());
-    let forecasts = vitals.flat_map(|vitals| vitals.gauges.disks_full_in_ms());
+    let reports = own.filter_map(|node| node.vitals.as_ref());
+    let forecasts = reports.flat_map(|reports| reports.gauges.disks_full_in_ms());
     let texts = forecasts.map(|(disk, left_ms)| forecast_text(disk, left_ms));
     texts.map(|text| Finding::fine("disk forecast", text)).collect()
 }
 
-fn of_finding(finding: &HealthFinding) -> Finding {
+fn convert_finding(finding: &HealthFinding) -> Finding {
     let advice = match &finding.runbook {
         Some(runbook) => format!("see ops/runbooks/{runbook}.md"),
         None => "run `raftpool cluster status` to see every node".to_owned(),
@@ -119,7 +122,7 @@ fn of_finding(finding: &HealthFinding) -> Finding {
 
 /// Reports a missing accounts key as a problem. It is only a warning for the cluster, but it
 /// disables part of this node.
-fn of_keys(status: &ClusterStatus) -> Option<Finding> {
+fn key_finding(status: &ClusterStatus) -> Option<Finding> {
     let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
     let mut faults = own.vitals.as_ref()?.faults.iter();
     let fault = faults.find(|fault| fault.kind == KEY_FAULT)?;
@@ -129,34 +132,34 @@ fn of_keys(status: &ClusterStatus) -> Option<Finding> {
 
 /// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be
 /// detected.
-fn of_distances(status: &ClusterStatus) -> Option<Finding> {
+fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
     let limit_ms = status.round_trip_max_ms?;
     let measured = status.nodes.iter().filter_map(|node| {
         let round_trip_ms = node.round_trip_ms?;
         Some((round_trip_ms, format!("node {}: {round_trip_ms} ms", node.id)))
     });
     let measured: Vec<_> = measured.collect();
-    let farthest_ms = measured.iter().map(|(time, _)| *time).max()?;
+    let slowest_ms = measured.iter().map(|(time, _)| *time).max()?;
     let texts: Vec<_> = measured.into_iter().map(|(_, text)| text).collect();
-    let seen = format!(
+    let message = format!(
         "round-trip time to {}; the limit for stable leadership is {limit_ms} ms",
         texts.join(", ")
     );
     let advice = "raise `cluster.election_timeout_ms` on every node to three times the longest \
                   round-trip time";
-    Some(match farthest_ms > limit_ms {
-        true => Finding::warning("latency", seen, advice),
-        false => Finding::fine("latency", seen),
+    Some(match slowest_ms > limit_ms {
+        true => Finding::warning("latency", message, advice),
+        false => Finding::fine("latency", message),
     })
 }
 
-fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
+fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
     let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
     if let Some(reason) = &status.payouts_paused_reason {
         let (show, resume) = (coin.command("payout status"), coin.command("payout resume"));
         let advice = format!("run {show} for details, or {resume} to resume payouts");
-        let seen = format!("paused: {reason}");
-        findings.push(Finding::warning(&subject, seen, &advice));
+        let message = format!("paused: {reason}");
+        findings.push(Finding::warning(&subject, message, &advice));
     }
     // An older node reports only the oldest payout.
     let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
@@ -168,22 +171,22 @@ fn of_payouts(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
         && !open.is_empty()
     {
         let ids: Vec<_> = open.iter().map(|payout| payout.id.to_string()).collect();
-        let seen = match ids.as_slice() {
+        let message = match ids.as_slice() {
             [id] => format!("payout {id}: {step}"),
             _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
         };
-        findings.push(Finding::fine(&subject, seen));
+        findings.push(Finding::fine(&subject, message));
     }
     for payout in open.iter().filter(|payout| payout.awaits_approval) {
         let advice = format!("run {}", coin.approve_or_reject(payout.id, open.len()));
-        let seen = format!("payout {} is awaiting approval", payout.id);
-        findings.push(Finding::warning(&subject, seen, &advice));
+        let message = format!("payout {} is awaiting approval", payout.id);
+        findings.push(Finding::warning(&subject, message, &advice));
     }
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
-        let seen = format!("{strays} stray blocks pay the pool but are not in the ledger");
+        let message = format!("{strays} stray blocks pay the pool but are not in the ledger");
         let advice = format!("list them with {}", coin.command("block list-stray"));
-        findings.push(Finding::warning(&coin.key("blocks"), seen, &advice));
+        findings.push(Finding::warning(&coin.key("blocks"), message, &advice));
     }
     findings
 }
@@ -209,26 +212,26 @@ mod tests {
             "stray_blocks": {"kept": 0, "unacknowledged": 0}, "payout_step": "waiting",
             "open_payout": oldest, "open_payouts": all,
         });
-        of_payouts(&serde_json::from_value(status).unwrap(), coin)
+        payout_findings(&serde_json::from_value(status).unwrap(), coin)
     }
 
     #[test]
-    fn every_open_payout_is_named_and_the_advice_has_its_id() {
+    fn all_open_payouts_are_listed_and_advice_includes_id() {
         let all = [payout(3, false), payout(4, true), payout(5, true)];
         let found = findings(&all[0], &all, &PoolCoin::sample());
-        let seen: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
+        let message: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
         let expected = [
             "payouts 3, 4, 5 are open; latest step: waiting",
             "payout 4 is awaiting approval",
             "payout 5 is awaiting approval",
         ];
-        assert_eq!(seen, expected);
+        assert_eq!(message, expected);
         let advice = found[2].advice.as_deref().unwrap();
         assert!(advice.contains("approve CONFIG 5 --coin"), "{advice}");
     }
 
     #[test]
-    fn an_older_nodes_only_payout_needs_no_id() {
+    fn advice_omits_id_for_single_payout_of_older_node() {
         let found = findings(&payout(3, true), &[], &PoolCoin::default());
         assert_eq!(found[0].seen, "payout 3: waiting");
         let advice = "run `raftpool payout approve` or `raftpool payout reject`";

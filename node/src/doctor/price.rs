@@ -2,7 +2,7 @@
 
 use raftpool_ledger::price::{Prices, format_nano};
 
-use super::finding::{Finding, chain_of};
+use super::finding::{Finding, error_chain};
 use crate::config::{CoinConfig, PriceSection};
 use crate::node::PricePoller;
 use crate::system::now_ms;
@@ -23,7 +23,7 @@ async fn examine_sources(subject: &str, section: &PriceSection) -> Finding {
         Ok(poller) => poller,
         Err(error) => {
             let advice = "install the system's CA certificates";
-            return Finding::problem(subject, chain_of(error), advice);
+            return Finding::problem(subject, error_chain(error), advice);
         }
     };
     let advice = "allow outgoing HTTPS, or replace the faulty sources; see `raftpool help fiat`";

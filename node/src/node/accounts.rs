@@ -1,6 +1,6 @@
 //! User accounts on this node: keys, the login service and notification transports.
 
-mod courier;
+mod direct_sender;
 pub(super) mod handover;
 pub(super) mod keys;
 mod notifier;
@@ -10,13 +10,13 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use prometheus::Registry;
-use raftpool_api::{AccountParts, Accounts};
-use raftpool_notify::Ways;
+use raftpool_api::{AccountDeps, Accounts};
+use raftpool_notify::Transports;
 use raftpool_secrets::Keyring;
 
 use super::onboarding::NodeGateways;
 use crate::config::RawConfig;
-use courier::NodeCourier;
+use direct_sender::NodeDirectSender;
 
 pub(super) use notifier::Notifier;
 
@@ -25,7 +25,7 @@ pub(super) struct NodeAccounts {
     pub(super) api: Accounts,
     pub(super) keys: Arc<Keyring>,
     pub(super) gateways: Arc<NodeGateways>,
-    ways: Arc<Ways>,
+    transports: Arc<Transports>,
     site_url: Option<String>,
     /// Explorer URL templates for transactions, keyed by coin name.
     transaction_urls: BTreeMap<String, String>,
@@ -42,22 +42,22 @@ impl NodeAccounts {
         for error in config.remove_leaking_channels() {
             tracing::error!(%error, "notification channel disabled");
         }
-        let (keys, ways) = (Arc::new(section.read_keys()?), Arc::new(config.ways()?));
+        let (keys, transports) = (Arc::new(section.read_keys()?), Arc::new(config.transports()?));
         let gateways = Arc::new(NodeGateways::new(&config));
-        let parts = AccountParts {
+        let deps = AccountDeps {
             keys: keys.clone(),
             site_url: config.site_url(),
             pool_name: config.public.pool_name.clone(),
-            courier: Arc::new(NodeCourier::new(ways.clone(), &config.notices)),
+            sender: Arc::new(NodeDirectSender::new(transports.clone(), &config.notices)),
             gateways: gateways.clone(),
             registry: registry.clone(),
             hashing_nice: section.hashing_nice.into(),
         };
         Ok(Some(Self {
-            api: Accounts::start(parts).context("cannot start the accounts service")?,
+            api: Accounts::start(deps).context("cannot start the accounts service")?,
             keys,
             gateways,
-            ways,
+            transports,
             transaction_urls: transaction_urls(&config),
             site_url: config.site_url(),
         }))

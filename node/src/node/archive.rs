@@ -10,7 +10,9 @@ use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
 use raftpool_api::Verifier;
-use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers, Report};
+use raftpool_archive::{
+    ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers, Report,
+};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
@@ -25,16 +27,16 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::vitals::Seen;
+use super::sampler::Observations;
 use crate::config::Config;
 use crate::system::SystemClock;
 use crate::verifier::NodeVerifier;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// An archiver's timeout, in check intervals.
-const PATIENCE_CHECKS: u32 = 30;
+const TIMEOUT_CHECKS: u32 = 30;
 /// Maximum number of files or months listed in one finding.
-const NAMED_MAX: usize = 3;
+const LISTED_MAX: usize = 3;
 
 /// This node's archive state and metrics for all coins.
 pub(super) struct NodeArchive {
@@ -56,7 +58,7 @@ pub(super) fn open(
     config: &Config,
     raft: &Arc<RaftNode>,
     registry: &Registry,
-    seen: &Seen,
+    observed: &Observations,
 ) -> anyhow::Result<(Arc<dyn Cluster>, Arc<dyn Verifier>)> {
     let gauge = |name: &str, help: &str| -> anyhow::Result<IntGauge> {
         let gauge = IntGauge::new(name, help)?;
@@ -82,29 +84,29 @@ pub(super) fn open(
         )?,
         stalled: gauge("raftpool_archive_stalled", "Coins for which archiving keeps failing")?,
     };
-    seen.archive.get_or_init(|| Arc::new(archive));
+    observed.archive.get_or_init(|| Arc::new(archive));
     let verifier = NodeVerifier::new(config, directory.clone());
-    Ok((ArchivedCluster::of(raft.clone(), directory), Arc::new(verifier)))
+    Ok((ArchivedCluster::wrap(raft.clone(), directory), Arc::new(verifier)))
 }
 
 impl NodeArchive {
     /// Runs until `stop` is cancelled. Also archives coins that this binary cannot mine, because
     /// their history is in the same ledger.
     pub(super) async fn run(self: Arc<Self>, raft: Arc<RaftNode>, stop: CancellationToken) {
-        let (mut keepers, mut started) = (JoinSet::new(), BTreeSet::new());
+        let (mut archivers, mut started) = (JoinSet::new(), BTreeSet::new());
         loop {
             // An unreadable ledger has its own alert.
             let coins = read(&*raft, |state| LedgerView::new(state).coins()).unwrap_or_default();
             for coin in coins {
                 if started.insert(coin.params.id) {
-                    keepers.spawn(self.clone().keep(raft.clone(), coin));
+                    archivers.spawn(self.clone().run_archiver(raft.clone(), coin));
                 }
             }
             if stop.run_until_cancelled(sleep(self.check_interval)).await.is_none() {
                 break;
             }
         }
-        keepers.shutdown().await;
+        archivers.shutdown().await;
     }
 
     /// Returns each fault kind, with its detail if the fault is present.
@@ -117,27 +119,27 @@ impl NodeArchive {
         }
         let copies = |months| format!("no majority of the voters has the archive of {months}");
         [
-            ("archive_file", first_few(&files, "; ")),
-            ("archive_copies", first_few(&months, ", ").map(copies)),
-            ("archive_stalled", first_few(&stalls, "; ")),
+            ("archive_file", summarize(&files, "; ")),
+            ("archive_copies", summarize(&months, ", ").map(copies)),
+            ("archive_stalled", summarize(&stalls, "; ")),
         ]
     }
 
-    async fn keep(self: Arc<Self>, raft: Arc<RaftNode>, coin: Coin) {
-        let mut keeper = Keeper::new(KeeperParts {
+    async fn run_archiver(self: Arc<Self>, raft: Arc<RaftNode>, coin: Coin) {
+        let mut archiver = Archiver::new(ArchiverDeps {
             coin: coin.params.id,
             coin_name: coin.name.clone(),
-            cluster: CoinCluster::of(raft.clone(), coin.params.id),
+            cluster: CoinCluster::wrap(raft.clone(), coin.params.id),
             clock: Arc::new(SystemClock),
             holdings: self.holdings.clone(),
             peers: Arc::new(RaftPeers(raft)),
             remote: self.remote.clone(),
             scrub_interval: self.scrub_interval,
-            patience: self.check_interval * PATIENCE_CHECKS,
+            grace_period: self.check_interval * TIMEOUT_CHECKS,
             step_hook: None,
         });
         loop {
-            let report = keeper.round().await;
+            let report = archiver.round().await;
             let is_busy = report.is_busy;
             self.publish(&coin.name, report);
             if !is_busy {
@@ -165,12 +167,12 @@ impl NodeArchive {
     }
 }
 
-fn first_few(items: &[String], separator: &str) -> Option<String> {
-    let named = items[..items.len().min(NAMED_MAX)].join(separator);
+fn summarize(items: &[String], separator: &str) -> Option<String> {
+    let listed = items[..items.len().min(LISTED_MAX)].join(separator);
     match items.len() {
         0 => None,
-        1..=NAMED_MAX => Some(named),
-        count => Some(format!("{named}{separator}and {} more", count - NAMED_MAX)),
+        1..=LISTED_MAX => Some(listed),
+        count => Some(format!("{listed}{separator}and {} more", count - LISTED_MAX)),
     }
 }
 
@@ -182,11 +184,15 @@ impl Peers for RaftPeers {
         Members { voters: status.voters, learners: status.learners }
     }
 
-    fn ask(&self, node_id: u64, request: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
+    fn request(
+        &self,
+        node_id: u64,
+        request: ArchiveRequest,
+    ) -> BoxFuture<'_, Option<ArchiveResponse>> {
         let request = Some(Request::Archive(request));
         let request = Bytes::from(NodeRequest { request }.encode_to_vec());
         Box::pin(async move {
-            let response = self.0.ask(node_id, request, REQUEST_TIMEOUT).await.ok()?;
+            let response = self.0.call_peer(node_id, request, REQUEST_TIMEOUT).await.ok()?;
             match NodeResponse::decode(response).ok()?.response? {
                 Response::Archive(response) => Some(response),
                 _ => None,

@@ -12,13 +12,13 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::accounts::{NodeAccounts, Notifier, handover};
+use super::clock_monitor::ClockMonitor;
 use super::cluster_admin::ClusterAdmin;
 use super::disk_watch::DiskWatch;
 use super::gateways;
 use super::health_watch::HealthWatch;
 use super::price::PriceFeed;
-use super::timekeeper::Timekeeper;
-use super::vitals::{Lookout, Seen};
+use super::sampler::{HealthSampler, Observations};
 use crate::coins::ChainClock;
 use crate::config::Config;
 use crate::system::SystemClock;
@@ -35,30 +35,31 @@ impl Background {
         registry: &Registry,
         (admin, drain): (Arc<ClusterAdmin>, Arc<dyn DrainControl>),
         accounts: Option<NodeAccounts>,
-        seen: Arc<Seen>,
+        observed: Arc<Observations>,
     ) -> anyhow::Result<Self> {
         // Registered even without accounts, so that the same alert rules work for every pool.
         let metrics = Metrics::new(registry).context("cannot register notification metrics")?;
         let keys = accounts.as_ref().map(|accounts| accounts.keys.clone());
-        let fit = seen.fit.subscribe();
-        seen.notifications.get_or_init(|| metrics.clone());
+        let key_status = observed.key_status.subscribe();
+        observed.notifications.get_or_init(|| metrics.clone());
         if let Some(accounts) = &accounts {
-            seen.gateways.get_or_init(|| accounts.gateways.clone());
+            observed.gateways.get_or_init(|| accounts.gateways.clone());
         }
-        let time = Timekeeper::new(
+        let time = ClockMonitor::new(
             raft.clone(),
             ChainClock::new(&config.coin(None)?)?,
-            seen.clone(),
+            observed.clone(),
             registry,
         )?;
-        let health = HealthWatch::new(admin.clone(), drain, seen.clone())?;
+        let health = HealthWatch::new(admin.clone(), drain, observed.clone())?;
         let disks = DiskWatch::new(config, registry)?;
         let directory = config.raw.node.data_directory.clone();
-        let archive = seen.archive.get().cloned();
+        let archive = observed.archive.get().cloned();
         let coins = admin.coins.clone();
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
         gateways::start(&config.raw, &coins, keys.as_ref(), &mut tasks, &stop)?;
-        let lookout = Lookout::new(raft.clone(), keys, coins.clone(), registry, directory, seen)?;
+        let sampler =
+            HealthSampler::new(raft.clone(), keys, coins.clone(), registry, directory, observed)?;
         for coin in coins.iter() {
             let own = coin.config.as_ref();
             let section = own.and_then(|own| own.sections.price.clone());
@@ -69,11 +70,11 @@ impl Background {
                 polling.await;
             });
         }
-        tasks.spawn(lookout.run(stop.clone()));
+        tasks.spawn(sampler.run(stop.clone()));
         if let Some(archive) = archive {
             tasks.spawn(archive.run(raft.clone(), stop.clone()));
         }
-        let handover = handover::run(raft.clone(), admin.control(&coins[0]), fit.clone());
+        let handover = handover::run(raft.clone(), admin.control(&coins[0]), key_status.clone());
         let endless = async { tokio::join!(time.run(), health.run(), disks.run(), handover) };
         let endless = stop.clone().run_until_cancelled_owned(endless);
         tasks.spawn(async move {
@@ -86,7 +87,7 @@ impl Background {
                 controls: Vec::from_iter(coins.iter().map(|it| (it.id, admin.control(it)))),
                 metrics,
             };
-            tasks.spawn(notifier.run(fit, stop.clone()));
+            tasks.spawn(notifier.run(key_status, stop.clone()));
         }
         Ok(Self { tasks, stop })
     }

@@ -3,14 +3,14 @@
 //! Every node with a `[backup]` section backs up its own ledger, whether or not it leads, because
 //! each additional copy survives another disk failure.
 
-mod carrier;
+mod uploader;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use prometheus::{IntCounter, IntGauge, Registry};
-use raftpool_api::{BackupControl, BackupMade};
+use raftpool_api::{BackupControl, CreatedBackup};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
@@ -21,12 +21,12 @@ use tokio::time::Instant;
 
 use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
+use crate::formatting::error_chain;
 use crate::system::now_ms;
-use crate::words::chain_of;
-use carrier::{Carrier, Load};
+use uploader::{BackupUploader, LocalBackup};
 
 /// Interval for checking whether a backup is due or a payout has become final.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed backup is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
 
@@ -39,13 +39,13 @@ pub(super) struct Backups {
     newest_bytes: IntGauge,
     failures: IntCounter,
     /// Publishes the newest backup to the uploader.
-    newest: watch::Sender<Option<Load>>,
+    newest: watch::Sender<Option<LocalBackup>>,
 }
 
 /// Aborts the scheduler and the uploader when dropped.
-pub(super) struct BackupClock([JoinHandle<()>; 2]);
+pub(super) struct BackupTasks([JoinHandle<()>; 2]);
 
-impl Drop for BackupClock {
+impl Drop for BackupTasks {
     fn drop(&mut self) {
         self.0.iter().for_each(JoinHandle::abort);
     }
@@ -58,18 +58,18 @@ impl Backups {
         raft: &Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
-    ) -> anyhow::Result<(Arc<Self>, Option<BackupClock>)> {
+    ) -> anyhow::Result<(Arc<Self>, Option<BackupTasks>)> {
         let backups = Self::new(raft.clone(), config, registry)?;
         let backups = Arc::new(backups);
         let section = backups.section.clone();
-        let carrier = Carrier::new(config, raft.identity(), registry)?;
-        let carrying = carrier.run(backups.newest.subscribe());
+        let uploader = BackupUploader::new(config, raft.identity(), registry)?;
+        let uploading = uploader.run(backups.newest.subscribe());
         let run = |section| {
-            let clock = tokio::spawn(backups.clone().run(section));
-            BackupClock([clock, tokio::spawn(carrying)])
+            let tasks = tokio::spawn(backups.clone().run(section));
+            BackupTasks([tasks, tokio::spawn(uploading)])
         };
-        let clock = section.map(run);
-        Ok((backups, clock))
+        let tasks = section.map(run);
+        Ok((backups, tasks))
     }
 
     fn new(raft: Arc<RaftNode>, config: &Config, registry: &Registry) -> anyhow::Result<Self> {
@@ -101,8 +101,8 @@ impl Backups {
             if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
                 newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 newest_bytes.set(info.size_bytes.cast_signed());
-                let made_at_ms = info.made_at_ms;
-                newest.send_replace(Some(Load { path, name, made_at_ms }));
+                let created_at_ms = info.made_at_ms;
+                newest.send_replace(Some(LocalBackup { path, name, created_at_ms }));
             }
         }
         Ok(Self {
@@ -121,7 +121,7 @@ impl Backups {
         let mut retry_at = Instant::now();
         let mut payouts = self.payouts();
         loop {
-            tokio::time::sleep(LOOK_INTERVAL.min(interval)).await;
+            tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
             // A node that is waiting to join has nothing to back up, which is not a failure.
             if self.raft.status().applied_index.is_none() {
                 continue;
@@ -136,7 +136,7 @@ impl Backups {
                 payouts = payouts.or(now_final);
                 continue;
             }
-            if self.make().await.is_err() {
+            if self.create().await.is_err() {
                 retry_at = Instant::now() + interval.min(RETRY_INTERVAL);
             }
             payouts = now_final;
@@ -145,7 +145,7 @@ impl Backups {
 
     fn newest_ms(&self) -> u64 {
         let newest = self.newest.borrow();
-        newest.as_ref().map_or(0, |backup| backup.made_at_ms)
+        newest.as_ref().map_or(0, |backup| backup.created_at_ms)
     }
 
     /// Returns the number of final payouts of all coins in the local ledger.
@@ -160,7 +160,7 @@ impl Backups {
         count.ok()
     }
 
-    async fn make(&self) -> Result<BackupMade, String> {
+    async fn create(&self) -> Result<CreatedBackup, String> {
         let Some(section) = &self.section else {
             return Err(
                 "no backup directory is configured: this node has no [backup] section".to_owned()
@@ -168,24 +168,24 @@ impl Backups {
         };
         let request = BackupRequest {
             directory: section.directory.clone(),
-            made_at_ms: now_ms(),
+            created_at_ms: now_ms(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             kept_max: section.keep as usize,
             attachments: self.attachments.clone(),
         };
-        let made = self.raft.back_up(request).await;
-        let made = made.map(|found| (found.name(), found.path, found.info));
-        match made {
+        let created = self.raft.back_up(request).await;
+        let created = created.map(|found| (found.name(), found.path, found.info));
+        match created {
             Ok((name, path, Ok(info))) => {
                 self.newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 self.newest_bytes.set(info.size_bytes.cast_signed());
-                self.newest.send_replace(Some(Load {
+                self.newest.send_replace(Some(LocalBackup {
                     path: path.clone(),
                     name: name.clone(),
-                    made_at_ms: info.made_at_ms,
+                    created_at_ms: info.made_at_ms,
                 }));
                 tracing::info!(name, index = info.index, "backup created");
-                Ok(BackupMade {
+                Ok(CreatedBackup {
                     name,
                     path: path.display().to_string(),
                     index: info.index,
@@ -195,7 +195,7 @@ impl Backups {
             }
             Ok((_, _, Err(error))) | Err(error) => {
                 self.failures.inc();
-                let error = chain_of(&error.into());
+                let error = error_chain(&error.into());
                 tracing::error!(error, "backup failed");
                 Err(error)
             }
@@ -204,7 +204,7 @@ impl Backups {
 }
 
 impl BackupControl for Backups {
-    fn back_up(&self) -> BoxFuture<'_, Result<BackupMade, String>> {
-        Box::pin(self.make())
+    fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>> {
+        Box::pin(self.create())
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use raftpool_api::LocalBans;
 use raftpool_api::dto::ban::NodeBan;
-use raftpool_stratum::{LocalBan, LocalBanOf};
+use raftpool_stratum::{LocalBan, LocalBanTarget};
 
 use super::coin::NodeCoin;
 
@@ -13,33 +13,34 @@ use super::coin::NodeCoin;
 pub(super) struct NodeBans(pub(super) Arc<NodeCoin>);
 
 impl NodeBans {
-    fn lift(&self, who: &LocalBanOf) -> bool {
-        let is_lifted = self.0.serving.look_mining(|mining| mining.stratum.lift_local_ban(who));
+    fn lift(&self, target: &LocalBanTarget) -> bool {
+        let is_lifted =
+            self.0.serving.inspect_mining(|mining| mining.stratum.lift_local_ban(target));
         is_lifted.unwrap_or(false)
     }
 }
 
 impl LocalBans for NodeBans {
     fn list(&self) -> Vec<NodeBan> {
-        let bans = self.0.serving.look_mining(|mining| mining.stratum.local_bans());
-        bans.unwrap_or_default().into_iter().map(shown).collect()
+        let bans = self.0.serving.inspect_mining(|mining| mining.stratum.local_bans());
+        bans.unwrap_or_default().into_iter().map(to_api).collect()
     }
 
     fn lift_worker(&self, miner: &str, worker: &str) -> bool {
-        self.lift(&LocalBanOf::Worker { address: miner.to_owned(), worker: worker.to_owned() })
+        self.lift(&LocalBanTarget::Worker { address: miner.to_owned(), worker: worker.to_owned() })
     }
 
     fn lift_ip(&self, ip: IpAddr) -> bool {
-        self.lift(&LocalBanOf::Ip(ip))
+        self.lift(&LocalBanTarget::Ip(ip))
     }
 }
 
-fn shown(ban: LocalBan) -> NodeBan {
-    let LocalBan { who, reason, until_ms } = ban;
-    match who {
-        LocalBanOf::Worker { address, worker } => {
+fn to_api(ban: LocalBan) -> NodeBan {
+    let LocalBan { who: target, reason, until_ms } = ban;
+    match target {
+        LocalBanTarget::Worker { address, worker } => {
             NodeBan::of_worker(address, worker, reason, until_ms)
         }
-        LocalBanOf::Ip(ip) => NodeBan::of_ip(ip, reason, until_ms),
+        LocalBanTarget::Ip(ip) => NodeBan::of_ip(ip, reason, until_ms),
     }
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 use raftpool_api::dto::cluster::MemberChange;
-use raftpool_api::{ClusterControl, MemberChanged};
+use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
@@ -25,10 +25,10 @@ use raftpool_raft::{ChangeError, Member, NodeStatus, PeerService, RaftNode};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use super::clock_monitor::set_time;
 use super::coin::{NodeCoin, NodeCoins};
 use super::report::Reporter;
-use super::timekeeper::set_time;
-use crate::https::Shared;
+use crate::https::AcmeStore;
 use crate::system::wall_ms;
 use connections::own_connections;
 use status::{CoinControl, Statuses};
@@ -37,18 +37,18 @@ use status::{CoinControl, Statuses};
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long the cluster status is cached. Anyone can request it, and each refresh queries all
 /// nodes.
-const STATUS_REUSE: Duration = Duration::from_secs(1);
+const STATUS_CACHE_TTL: Duration = Duration::from_secs(1);
 /// Maximum wait for newly added nodes to catch up before a promotion is attempted.
-const NEWCOMER_PATIENCE: Duration = Duration::from_secs(5);
-const NEWCOMER_INTERVAL: Duration = Duration::from_millis(100);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Handles all communication with other nodes except consensus.
 pub(super) struct ClusterAdmin {
     raft: Arc<RaftNode>,
     reporter: Arc<Reporter>,
     pub(super) coins: NodeCoins,
-    certificate: OnceLock<Arc<Shared>>,
-    newest: Mutex<Option<(Instant, Statuses)>>,
+    acme_store: OnceLock<Arc<AcmeStore>>,
+    cached: Mutex<Option<(Instant, Statuses)>>,
 }
 
 impl ClusterAdmin {
@@ -62,10 +62,10 @@ impl ClusterAdmin {
             raft: raft.clone(),
             reporter,
             coins,
-            certificate: OnceLock::new(),
-            newest: Mutex::default(),
+            acme_store: OnceLock::new(),
+            cached: Mutex::default(),
         });
-        raft.serve_peers(Arc::new(Answers(Arc::downgrade(&admin))));
+        raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&admin))));
         admin
     }
 
@@ -76,18 +76,18 @@ impl ClusterAdmin {
     }
 
     /// Enables certificate synchronization with peers if this node uses ACME.
-    pub(super) fn share_certificate(&self, shared: Option<&Arc<Shared>>) {
-        if let Some(shared) = shared {
+    pub(super) fn set_acme_store(&self, store: Option<&Arc<AcmeStore>>) {
+        if let Some(store) = store {
             // The store does not change during the lifetime of the process.
-            let _ = self.certificate.set(shared.clone());
+            let _ = self.acme_store.set(store.clone());
         }
     }
 
-    pub(super) fn certificate(&self) -> Option<&Arc<Shared>> {
-        self.certificate.get()
+    pub(super) fn acme_store(&self) -> Option<&Arc<AcmeStore>> {
+        self.acme_store.get()
     }
 
-    async fn answer(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
+    async fn reply(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
         let response = match decode(&request)? {
             Request::Report(ReportRequest {}) => Response::Report(self.reporter.report()),
             Request::Clock(ClockRequest {}) => {
@@ -102,22 +102,20 @@ impl ClusterAdmin {
                 Response::Coin(CoinMessage { coin, message })
             }
             Request::Archive(request) => {
-                let archive = self.reporter.seen.archive.get();
+                let archive = self.reporter.observed.archive.get();
                 let holdings = archive.ok_or("this node is still starting")?.holdings.clone();
                 Response::Archive(holdings.respond(request).await)
             }
             Request::SiteCertificate(request) => {
-                let shared = self.certificate().cloned();
-                let shared = shared.ok_or("this node has no [api.tls.acme] section")?;
+                let store = self.acme_store().cloned();
+                let store = store.ok_or("this node has no [api.tls.acme] section")?;
                 // This request sends and receives private keys, so accept it only from the leader,
                 // which places the orders.
                 if self.raft.leadership().leader_id != Some(from_node) {
                     return Err(format!("node {from_node} is not the leader"));
                 }
-                let answering = tokio::task::spawn_blocking(move || shared.answer(request));
-                Response::SiteCertificate(
-                    answering.await.map_err(|_| "this node is shutting down")??,
-                )
+                let task = tokio::task::spawn_blocking(move || store.respond(request));
+                Response::SiteCertificate(task.await.map_err(|_| "this node is shutting down")??)
             }
             request => respond_for(&self.coins[0], from_node, request).await?,
         };
@@ -131,9 +129,9 @@ impl ClusterAdmin {
         }
         let request = NodeRequest { request: Some(Request::Report(ReportRequest {})) };
         let request = Bytes::from(request.encode_to_vec());
-        let answer = self.raft.ask(member.node_id, request, REPORT_TIMEOUT).await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        match NodeResponse::decode(answer).map(|answer| answer.response) {
+        let reply = self.raft.call_peer(member.node_id, request, REPORT_TIMEOUT).await;
+        let reply = reply.map_err(|error| error.to_string())?;
+        match NodeResponse::decode(reply).map(|reply| reply.response) {
             Ok(Some(Response::Report(report))) => Ok(report),
             _ => {
                 Err("cannot decode the node's status report; the versions may be incompatible"
@@ -142,16 +140,16 @@ impl ClusterAdmin {
         }
     }
 
-    async fn make(
+    async fn apply_change(
         &self,
         change: MemberChange,
         author: String,
-    ) -> Result<MemberChanged, ChangeError> {
-        let done = |text: String| Ok(MemberChanged::Done(text));
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let done = |text: String| Ok(MemberChangeStatus::Done(text));
         let id = self.raft.leadership().node_id;
         match change {
             MemberChange::Init => {
-                self.raft.found_cluster().await?;
+                self.raft.bootstrap_cluster().await?;
                 done(format!("node {id} is a member of a cluster"))
             }
             MemberChange::Add { node_id, address } => {
@@ -159,7 +157,7 @@ impl ClusterAdmin {
                 done(format!("node {node_id} is a learner (non-voting member)"))
             }
             MemberChange::Promote { node_ids, is_forced } => {
-                self.wait_for_newcomers(&node_ids).await;
+                self.wait_for_catch_up(&node_ids).await;
                 self.raft.promote(&node_ids, is_forced).await?;
                 let ids: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
                 done(format!("node {} is a voter", ids.join(", ")))
@@ -198,10 +196,10 @@ impl ClusterAdmin {
         is_check: bool,
         author: &str,
         reason: &str,
-    ) -> Result<MemberChanged, ChangeError> {
-        let done = |text: String| Ok(MemberChanged::Done(text));
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let done = |text: String| Ok(MemberChangeStatus::Done(text));
         let finalized = self.raft.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version >= COMMAND_VERSION {
             return done(format!("version {} is finalized", finalized.version));
         }
@@ -212,8 +210,8 @@ impl ClusterAdmin {
                  release"
             ));
         }
-        match self.raft.obstacle_to_finalizing(COMMAND_VERSION).await {
-            Some(obstacle) => Err(ChangeError::Refused(obstacle)),
+        match self.raft.finalization_blocker(COMMAND_VERSION).await {
+            Some(blocker) => Err(ChangeError::Rejected(blocker)),
             None => done(format!(
                 "version {COMMAND_VERSION} can be finalized: every member supports it"
             )),
@@ -222,15 +220,15 @@ impl ClusterAdmin {
 
     /// Gives newly added nodes time to respond and catch up, so that a promotion can directly
     /// follow the addition. Does not decide whether they are promoted.
-    async fn wait_for_newcomers(&self, node_ids: &[u64]) {
-        let deadline = Instant::now() + NEWCOMER_PATIENCE;
+    async fn wait_for_catch_up(&self, node_ids: &[u64]) {
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         while Instant::now() < deadline {
             let members = self.raft.members().await;
-            let mut asked = members.iter().filter(|member| node_ids.contains(&member.node_id));
-            if asked.all(|member| member.has_caught_up() && member.is_heard()) {
+            let mut candidates = members.iter().filter(|member| node_ids.contains(&member.node_id));
+            if candidates.all(|member| member.has_caught_up() && member.is_responsive()) {
                 return;
             }
-            tokio::time::sleep(NEWCOMER_INTERVAL).await;
+            tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await;
         }
     }
 
@@ -240,27 +238,27 @@ impl ClusterAdmin {
         old: u64,
         new: u64,
         address: &str,
-    ) -> Result<MemberChanged, ChangeError> {
+    ) -> Result<MemberChangeStatus, ChangeError> {
         let members = self.raft.members().await;
         let find = |node_id| members.iter().find(|member| member.node_id == node_id);
         match find(new) {
             None => {
                 self.raft.add_learner(new, address).await?;
                 let text = format!("node {new} was added and is catching up");
-                return Ok(MemberChanged::UnderWay(text));
+                return Ok(MemberChangeStatus::InProgress(text));
             }
             Some(member)
-                if find(old).is_some() && !(member.has_caught_up() && member.is_heard()) =>
+                if find(old).is_some() && !(member.has_caught_up() && member.is_responsive()) =>
             {
                 let lag = member.lag.map_or("an unknown number of".into(), |lag| lag.to_string());
                 let text = format!("node {new} is {lag} entries behind");
-                return Ok(MemberChanged::UnderWay(text));
+                return Ok(MemberChangeStatus::InProgress(text));
             }
             Some(_) => {}
         }
         self.raft.swap(old, new).await?;
         let text = format!("node {new} has replaced node {old}");
-        Ok(MemberChanged::Done(text))
+        Ok(MemberChangeStatus::Done(text))
     }
 }
 
@@ -273,7 +271,7 @@ async fn respond_for(
     if let Request::Connections(request) = &request {
         return Ok(Response::Connections(own_connections(coin, request)));
     }
-    let chain = coin.serving.look(|serving| serving.chain.clone());
+    let chain = coin.serving.inspect(|serving| serving.chain.clone());
     let chain = chain.ok_or("this node is still starting and has no daemon connections yet")?;
     chain.respond(from_node, request).await
 }
@@ -290,30 +288,34 @@ fn encode(response: Response) -> Vec<u8> {
 }
 
 /// Handles peer requests. The reference is weak, so that it does not keep the node alive.
-struct Answers(std::sync::Weak<ClusterAdmin>);
+struct PeerHandler(std::sync::Weak<ClusterAdmin>);
 
-impl PeerService for Answers {
-    fn answer(&self, from_node: u64, request: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+impl PeerService for PeerHandler {
+    fn handle_request(
+        &self,
+        from_node: u64,
+        request: Bytes,
+    ) -> BoxFuture<'_, Result<Bytes, String>> {
         Box::pin(async move {
             let admin = self.0.upgrade().ok_or("this node is shutting down")?;
-            admin.answer(from_node, request).await
+            admin.reply(from_node, request).await
         })
     }
 }
 
 /// Returns the newest index for which every responding node has a ledger digest.
 fn newest_common_checkpoint(survey: &[(Member, Result<NodeStatus, String>)]) -> Option<u64> {
-    let mut answers = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
+    let mut statuses = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
     let indexes = |status: &NodeStatus| -> BTreeSet<u64> {
         let checkpoints = status.checkpoints.iter();
         checkpoints.map(|checkpoint| checkpoint.index).collect()
     };
-    let first = indexes(answers.next()?);
-    let common = answers.fold(first, |common, status| &common & &indexes(status));
+    let first = indexes(statuses.next()?);
+    let common = statuses.fold(first, |common, status| &common & &indexes(status));
     common.last().copied()
 }
 
 /// Rounds up, so that a nonzero duration is never reported as 0.
-fn in_ms(time: Duration) -> u64 {
+fn ceil_ms(time: Duration) -> u64 {
     u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX)
 }

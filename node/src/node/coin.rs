@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
 use prometheus::Registry;
-use raftpool_api::About;
+use raftpool_api::PoolMetadata;
 use raftpool_api::dto::panel::{Fault, Gauges};
 use raftpool_coin::Addresses;
 use raftpool_gateway::Alarm;
@@ -19,12 +19,12 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
-use super::facts::waiting_for;
-use super::serving::Slot;
-use super::vitals::RecentInterval;
+use super::live_info::wait_reason;
+use super::sampler::RecentInterval;
+use super::serving::ServingSlot;
 use crate::coins::{self, ChainConstants, CoinKind};
 use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
-use crate::words::chain_of;
+use crate::formatting::error_chain;
 
 /// Every supported coin, beginning with the default coin.
 pub(super) type NodeCoins = Arc<[Arc<NodeCoin>]>;
@@ -38,7 +38,7 @@ pub(super) struct NodeCoin {
     pub(super) cluster: Arc<dyn Cluster>,
     /// The process-wide registry for the default coin, or a separate one for any other coin.
     pub(super) registry: Registry,
-    pub(super) serving: Slot,
+    pub(super) serving: ServingSlot,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
     /// Price faults that need an operator.
@@ -54,12 +54,12 @@ pub(super) struct NodeCoin {
     /// Providers that this node has configured with a sandbox or a mock.
     sandboxes: Vec<Provider>,
     is_added: watch::Sender<bool>,
-    delay: Mutex<Option<Delay>>,
+    not_mining: Mutex<Option<NotMining>>,
 }
 
 /// Why the node does not mine a coin.
 #[derive(Clone, PartialEq, Eq)]
-struct Delay {
+struct NotMining {
     reason: String,
     /// Whether an operator must act.
     is_failure: bool,
@@ -108,12 +108,12 @@ impl NodeCoin {
             id,
             config: own,
             constants: kind.constants(&network),
-            cluster: CoinCluster::of(raft.clone(), id),
+            cluster: CoinCluster::wrap(raft.clone(), id),
             registry: match id.is_default() {
                 true => registry.clone(),
                 false => Registry::new(),
             },
-            serving: Slot::default(),
+            serving: ServingSlot::default(),
             gauges: Mutex::default(),
             price_faults: Mutex::default(),
             gateway_alarms: Mutex::default(),
@@ -121,7 +121,7 @@ impl NodeCoin {
             public,
             addresses: Mutex::default(),
             is_added: watch::Sender::new(false),
-            delay: Mutex::default(),
+            not_mining: Mutex::default(),
         }
     }
 
@@ -131,9 +131,9 @@ impl NodeCoin {
     }
 
     /// Returns the pool's public information and the chain's constants.
-    pub(super) fn about(&self) -> About {
+    pub(super) fn about(&self) -> PoolMetadata {
         let public = self.public.clone();
-        About {
+        PoolMetadata {
             pool_name: public.pool_name,
             contact_url: public.contact_url,
             explorer_block_url: public.explorer_block_url,
@@ -223,40 +223,41 @@ impl NodeCoin {
     }
 
     /// Records a normal reason for not mining the coin.
-    pub(super) fn note_waiting(&self, reason: String) {
-        if self.set_delay(&reason, false) && self.config.is_some() {
+    pub(super) fn record_waiting(&self, reason: String) {
+        if self.set_not_mining(&reason, false) && self.config.is_some() {
             tracing::info!(coin = self.name(), reason, "coin is not started yet");
         }
     }
 
     /// Records a reason for not mining the coin that needs an operator.
-    pub(super) fn note_failure(&self, error: &anyhow::Error) {
-        let error = chain_of(error);
-        if self.set_delay(&error, true) {
+    pub(super) fn record_failure(&self, error: &anyhow::Error) {
+        let error = error_chain(error);
+        if self.set_not_mining(&error, true) {
             tracing::error!(coin = self.name(), error, "cannot start the coin");
         }
     }
 
-    pub(super) fn note_started(&self) {
-        *self.delay.lock() = None;
+    pub(super) fn record_started(&self) {
+        *self.not_mining.lock() = None;
     }
 
     /// Returns whether the reason is new.
-    fn set_delay(&self, reason: &str, is_failure: bool) -> bool {
+    fn set_not_mining(&self, reason: &str, is_failure: bool) -> bool {
         let reason = reason.to_owned();
-        let delay = Delay { reason, is_failure };
-        self.delay.lock().replace(delay.clone()) != Some(delay)
+        let not_mining = NotMining { reason, is_failure };
+        self.not_mining.lock().replace(not_mining.clone()) != Some(not_mining)
     }
 
     /// Returns the startup failure, if any, with the coin's name.
     pub(super) fn failure(&self) -> Option<String> {
-        let delay = self.delay.lock().clone().filter(|delay| delay.is_failure)?;
-        Some(format!("cannot start {}: {}", self.name(), delay.reason))
+        let not_mining =
+            self.not_mining.lock().clone().filter(|not_mining| not_mining.is_failure)?;
+        Some(format!("cannot start {}: {}", self.name(), not_mining.reason))
     }
 
     /// Returns the reason why the coin has no mining server.
-    pub(super) fn waiting_for(&self, raft: &RaftNode) -> String {
-        let delay = self.delay.lock().clone();
-        delay.map_or_else(|| waiting_for(raft), |delay| delay.reason)
+    pub(super) fn wait_reason(&self, raft: &RaftNode) -> String {
+        let not_mining = self.not_mining.lock().clone();
+        not_mining.map_or_else(|| wait_reason(raft), |not_mining| not_mining.reason)
     }
 }

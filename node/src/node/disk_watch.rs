@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn the_alert_clears_after_each_fix_of_its_runbook() {
+    fn alert_clears_after_each_runbook_fix() {
         const PERIOD_MS: u64 = DAY_MS / 4;
         let directory = tempfile::tempdir().unwrap();
         let (watch, gauge) = watch(directory.path());
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_history_of_an_earlier_process_yields_a_forecast_at_once() {
+    fn saved_history_yields_a_forecast_after_restart() {
         let directory = tempfile::tempdir().unwrap();
         let (watch, gauge) = watch(directory.path());
         std::fs::write(&watch.file, "damaged").unwrap();

@@ -22,22 +22,22 @@ use parking_lot::Mutex;
 use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::ClusterStatus;
 use raftpool_api::dto::drain::DrainStatus;
-use raftpool_api::dto::names::DrainPhase as Phase;
-use raftpool_api::dto::word::{Word, Words};
+use raftpool_api::dto::enums::DrainPhase as Phase;
+use raftpool_api::dto::open_enum::{ApiEnum, OpenEnum};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
 use raftpool_raft::RaftNode;
-use raftpool_stratum::MinersExit;
+use raftpool_stratum::DrainHandle;
 use tokio::task::JoinHandle;
 
 use super::cluster_admin::ClusterAdmin;
 use crate::system::now_ms;
 
 /// Interval for checking leadership during a drain.
-const LEAD_INTERVAL: Duration = Duration::from_secs(1);
+const LEADER_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout for a majority to confirm that there is a leader.
-const LEAD_TIMEOUT: Duration = Duration::from_secs(1);
+const LEADER_CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
 /// Number of consecutive checks without a leader after which the node stands for election again.
 const LEADERLESS_MAX: u32 = 2;
 
@@ -56,9 +56,9 @@ pub(super) struct DrainTimes {
 
 /// The current drain phase, shared with every component that reports it.
 #[derive(Clone, Default)]
-pub(super) struct DrainMark(Arc<Mutex<Option<(Phase, u64)>>>);
+pub(super) struct DrainState(Arc<Mutex<Option<(Phase, u64)>>>);
 
-impl DrainMark {
+impl DrainState {
     /// Returns the phase and its start time in milliseconds since the Unix epoch.
     pub(super) fn get(&self) -> Option<(Phase, u64)> {
         *self.0.lock()
@@ -72,29 +72,29 @@ impl DrainMark {
     fn set(&self, phase: Option<Phase>) {
         *self.0.lock() = phase.map(|phase| (phase, now_ms()));
         if let Some(phase) = phase {
-            tracing::info!(phase = phase.word(), "draining");
+            tracing::info!(phase = phase.wire_name(), "draining");
         }
     }
 
     /// Enters the precheck phase. Returns `None` if a drain has already begun.
-    fn begin(&self) -> Option<Asking> {
-        let mut mark = self.0.lock();
-        if mark.is_some() {
+    fn begin(&self) -> Option<PrecheckGuard> {
+        let mut state = self.0.lock();
+        if state.is_some() {
             return None;
         }
-        *mark = Some((Phase::Asking, now_ms()));
-        Some(Asking(self.clone()))
+        *state = Some((Phase::Asking, now_ms()));
+        Some(PrecheckGuard(self.clone()))
     }
 }
 
 /// Held while the node checks the other members, and clears that phase when dropped. Otherwise a
 /// cancelled request would leave the phase set and block every other node from draining.
-struct Asking(DrainMark);
+struct PrecheckGuard(DrainState);
 
-impl Drop for Asking {
+impl Drop for PrecheckGuard {
     fn drop(&mut self) {
-        let mut mark = self.0.0.lock();
-        mark.take_if(|(phase, _)| *phase == Phase::Asking);
+        let mut state = self.0.0.lock();
+        state.take_if(|(phase, _)| *phase == Phase::Asking);
     }
 }
 
@@ -102,7 +102,7 @@ impl Drop for Asking {
 pub(super) struct Drainer {
     raft: Arc<RaftNode>,
     cluster_admin: Arc<ClusterAdmin>,
-    mark: DrainMark,
+    state: DrainState,
     times: DrainTimes,
     task: Arc<Mutex<Option<JoinHandle<()>>>>,
 }
@@ -111,71 +111,72 @@ impl Drainer {
     pub(super) fn new(
         raft: Arc<RaftNode>,
         cluster_admin: Arc<ClusterAdmin>,
-        mark: DrainMark,
+        state: DrainState,
         times: DrainTimes,
     ) -> Self {
-        Self { raft, cluster_admin, mark, times, task: Arc::default() }
+        Self { raft, cluster_admin, state, times, task: Arc::default() }
     }
 
     /// Completes any remaining drain before the process stops. Returns immediately if no other node
     /// can take the miners.
-    pub(super) async fn leave(&self) {
-        self.give_up();
-        let phase = self.mark.get().map(|(phase, _)| phase);
-        if phase == Some(Phase::Drained) || !self.has_company().await {
+    pub(super) async fn drain_for_shutdown(&self) {
+        self.cancel();
+        let phase = self.state.get().map(|(phase, _)| phase);
+        if phase == Some(Phase::Drained) || !self.has_serving_peer().await {
             return;
         }
         let wait = match phase {
             Some(Phase::Leaving) => Duration::ZERO,
             _ => self.times.stop_wait,
         };
-        self.let_go(wait, self.times.stop_over).await;
+        self.run_drain(wait, self.times.stop_over).await;
     }
 
     /// Aborts the background drain task, leaving the phase unchanged.
-    pub(super) fn give_up(&self) {
+    pub(super) fn cancel(&self) {
         if let Some(task) = self.task.lock().take() {
             task.abort();
         }
     }
 
     /// Returns whether another node may be serving miners.
-    async fn has_company(&self) -> bool {
+    async fn has_serving_peer(&self) -> bool {
         if self.raft.peer_address().is_none() || self.exits().is_empty() {
             return false;
         }
-        let statuses = self.cluster_admin.look_again().await;
+        let statuses = self.cluster_admin.refresh_statuses().await;
         statuses.values().any(may_be_served_elsewhere)
     }
 
     /// Returns a handle for each coin that this node mines.
-    fn exits(&self) -> Vec<MinersExit> {
+    fn exits(&self) -> Vec<DrainHandle> {
         let coins = self.cluster_admin.coins.iter();
-        let exits = coins.filter_map(|coin| coin.serving.look_mining(|it| it.stratum.exit()));
+        let exits =
+            coins.filter_map(|coin| coin.serving.inspect_mining(|it| it.stratum.drain_handle()));
         exits.collect()
     }
 
     /// Runs the phases from "not ready" to "drained".
-    async fn let_go(&self, wait: Duration, over: Duration) {
-        self.mark.set(Some(Phase::Waiting));
+    async fn run_drain(&self, wait: Duration, over: Duration) {
+        self.state.set(Some(Phase::Waiting));
         tokio::time::sleep(wait).await;
-        self.mark.set(Some(Phase::Leaving));
+        self.state.set(Some(Phase::Leaving));
         let exits = self.exits();
-        exits.iter().for_each(MinersExit::close);
+        exits.iter().for_each(DrainHandle::close);
         if !self.raft.hand_over().await {
             tracing::warn!("draining, but no other voter is ready to take over leadership");
         }
-        let going: Vec<_> = exits.iter().map(|exit| exit.let_go(over)).collect();
+        let disconnecting: Vec<_> = exits.iter().map(|exit| exit.disconnect_all(over)).collect();
         tokio::select! {
-            _ = join_all(going) => {}
-            () = self.stay_out_of_the_lead() => {}
+            _ = join_all(disconnecting) => {}
+            () = self.avoid_leadership() => {}
         }
-        self.mark.set(Some(Phase::Drained));
+        self.state.set(Some(Phase::Drained));
     }
 
     /// Transfers leadership whenever this node gains it. Never returns.
-    async fn stay_out_of_the_lead(&self) {
-        let mut ticks = tokio::time::interval(LEAD_INTERVAL);
+    async fn avoid_leadership(&self) {
+        let mut ticks = tokio::time::interval(LEADER_POLL_INTERVAL);
         let mut leaderless = 0;
         loop {
             ticks.tick().await;
@@ -187,31 +188,32 @@ impl Drainer {
                 }
                 continue;
             }
-            let confirmed = tokio::time::timeout(LEAD_TIMEOUT, self.raft.linearize()).await;
-            let is_led = matches!(confirmed, Ok(Ok(_)));
-            leaderless = if is_led { 0 } else { leaderless + 1 };
+            let confirmed =
+                tokio::time::timeout(LEADER_CONFIRM_TIMEOUT, self.raft.linearize()).await;
+            let has_leader = matches!(confirmed, Ok(Ok(_)));
+            leaderless = if has_leader { 0 } else { leaderless + 1 };
             self.raft.stand_for_election(leaderless >= LEADERLESS_MAX);
         }
     }
 
     /// Returns the reason why the node cannot be drained now, if any.
-    async fn obstacle(&self) -> Option<String> {
-        let statuses = self.cluster_admin.look_again().await;
-        obstacle_in(&statuses[&CoinId::DEFAULT]).or_else(|| {
+    async fn blocker(&self) -> Option<String> {
+        let statuses = self.cluster_admin.refresh_statuses().await;
+        drain_blocker(&statuses[&CoinId::DEFAULT]).or_else(|| {
             let mut coins = self.cluster_admin.coins.iter();
             let coin = coins.find(|coin| is_served_only_here(&statuses[&coin.id]))?;
             Some(format!("no other node serves {} miners", coin.name()))
         })
     }
 
-    fn now(&self) -> DrainStatus {
+    fn current_status(&self) -> DrainStatus {
         let leadership = self.raft.leadership();
         let exits = self.exits();
-        let mark = self.mark.get();
+        let state = self.state.get();
         DrainStatus {
             node_id: leadership.node_id,
-            drain_phase: mark.map(|(phase, _)| phase.into()),
-            since_ms: mark.map(|(_, since_ms)| since_ms),
+            drain_phase: state.map(|(phase, _)| phase.into()),
+            since_ms: state.map(|(_, since_ms)| since_ms),
             connections: exits.iter().map(|exit| exit.connections() as u64).sum(),
             is_leader: leadership.is_leader(),
             serving: !exits.is_empty(),
@@ -227,43 +229,43 @@ impl DrainControl for Drainer {
     ) -> BoxFuture<'_, Result<DrainStatus, String>> {
         Box::pin(async move {
             // Set the phase first, so that two nodes that are drained concurrently see each other.
-            let Some(_asking) = self.mark.begin() else {
-                return Ok(self.now());
+            let Some(_guard) = self.state.begin() else {
+                return Ok(self.current_status());
             };
-            let obstacle = match is_forced {
+            let blocker = match is_forced {
                 true => None,
-                false => self.obstacle().await,
+                false => self.blocker().await,
             };
-            if let Some(obstacle) = obstacle {
-                return Err(format!("{obstacle}; use --force to drain this node anyway"));
+            if let Some(blocker) = blocker {
+                return Err(format!("{blocker}; use --force to drain this node anyway"));
             }
             let over = over.unwrap_or(self.times.over);
             // Set the phase here as well, because the next request may arrive before the task
             // starts.
-            self.mark.set(Some(Phase::Waiting));
+            self.state.set(Some(Phase::Waiting));
             let drainer = self.clone();
             let task = tokio::spawn(async move {
-                drainer.let_go(drainer.times.wait, over).await;
-                drainer.stay_out_of_the_lead().await;
+                drainer.run_drain(drainer.times.wait, over).await;
+                drainer.avoid_leadership().await;
             });
             *self.task.lock() = Some(task);
-            Ok(self.now())
+            Ok(self.current_status())
         })
     }
 
     fn undrain(&self) -> DrainStatus {
-        self.give_up();
+        self.cancel();
         self.raft.stand_for_election(true);
         // Clear the phase first: while it is set, a coin that starts concurrently closes its
         // server.
-        self.mark.set(None);
-        self.exits().iter().for_each(MinersExit::open);
+        self.state.set(None);
+        self.exits().iter().for_each(DrainHandle::open);
         tracing::info!("node returned to service");
-        self.now()
+        self.current_status()
     }
 
     fn status(&self) -> DrainStatus {
-        self.now()
+        self.current_status()
     }
 }
 
@@ -290,7 +292,7 @@ fn is_served_only_here(status: &ClusterStatus) -> bool {
 }
 
 /// Returns the reason why the node that produced `status` should not be drained, if any.
-fn obstacle_in(status: &ClusterStatus) -> Option<String> {
+fn drain_blocker(status: &ClusterStatus) -> Option<String> {
     let others = || status.nodes.iter().filter(|node| node.id != status.node_id);
     if others().next().is_none() {
         return Some(
@@ -300,7 +302,7 @@ fn obstacle_in(status: &ClusterStatus) -> Option<String> {
     let busy = others().find_map(|node| {
         let phase = node.drain_phase.as_ref()?;
         Some(match phase {
-            Word::Known(Phase::Drained) => {
+            OpenEnum::Known(Phase::Drained) => {
                 format!("node {} is drained: undrain or start it first", node.id)
             }
             _ => format!("node {} is being drained: drain one node at a time", node.id),
@@ -339,16 +341,16 @@ mod tests {
     }
 
     #[test]
-    fn who_stops_to_listen_while_the_others_are_asked_leaves_no_mark() {
-        let mark = DrainMark::default();
-        let asking = mark.begin().unwrap();
-        assert!(mark.begin().is_none() && !mark.is_draining());
-        drop(asking);
-        assert_eq!(mark.get(), None);
-        let asking = mark.begin().unwrap();
-        mark.set(Some(Phase::Waiting));
-        drop(asking);
-        assert!(mark.is_draining());
+    fn cancelled_precheck_resets_the_drain_state() {
+        let state = DrainState::default();
+        let guard = state.begin().unwrap();
+        assert!(state.begin().is_none() && !state.is_draining());
+        drop(guard);
+        assert_eq!(state.get(), None);
+        let guard = state.begin().unwrap();
+        state.set(Some(Phase::Waiting));
+        drop(guard);
+        assert!(state.is_draining());
     }
 
     #[test]
@@ -380,18 +382,18 @@ mod tests {
 
     #[test]
     fn a_node_is_drained_only_when_all_others_serve() {
-        let obstacle = |others: &[(u64, bool, Option<&str>)]| {
+        let blocker = |others: &[(u64, bool, Option<&str>)]| {
             let mut nodes = vec![(1, true, Some("asking"))];
             nodes.extend(others);
-            obstacle_in(&status(&nodes)).unwrap_or_default()
+            drain_blocker(&status(&nodes)).unwrap_or_default()
         };
-        assert_eq!(obstacle(&[(2, true, None), (3, true, None)]), "");
-        let text = obstacle(&[(2, true, None), (3, true, Some("leaving"))]);
+        assert_eq!(blocker(&[(2, true, None), (3, true, None)]), "");
+        let text = blocker(&[(2, true, None), (3, true, Some("leaving"))]);
         assert!(text.contains("node 3 is being drained"), "{text}");
-        let text = obstacle(&[(2, true, Some("drained")), (3, true, None)]);
+        let text = blocker(&[(2, true, Some("drained")), (3, true, None)]);
         assert!(text.contains("node 2 is drained"), "{text}");
-        let text = obstacle(&[(2, false, None), (3, true, None)]);
+        let text = blocker(&[(2, false, None), (3, true, None)]);
         assert!(text.contains("node 2 is unreachable"), "{text}");
-        assert!(obstacle(&[]).contains("only node"));
+        assert!(blocker(&[]).contains("only node"));
     }
 }

@@ -10,7 +10,7 @@ use crate::config::{CoinConfig, ConfigError};
 
 /// Returns an endpoint for each mining listener, in configuration order. Fails if a listener names
 /// an unknown scheme.
-pub(super) fn of(
+pub(super) fn advertised(
     config: &CoinConfig,
     addresses: &[SocketAddr],
 ) -> Result<Vec<MinerEndpoint>, ConfigError> {
@@ -18,8 +18,8 @@ pub(super) fn of(
     let starting_difficulty = config.sections.stratum.starting_difficulty;
     let listeners = config.sections.stratum.listeners()?.into_iter();
     let endpoint = |(listener, address): (Listener, &SocketAddr)| MinerEndpoint {
-        protocol: listener.speaks.name().into(),
-        host: host_of(host, address),
+        protocol: listener.protocol.name().into(),
+        host: advertised_host(host, address),
         port: address.port().into(),
         encryption: match listener.encryption {
             Encryption::Plain => "plain",
@@ -35,7 +35,7 @@ pub(super) fn of(
 
 /// Returns the configured host, or else the listen address. A wildcard address cannot be connected
 /// to, so it yields an empty string.
-fn host_of(host: Option<&str>, address: &SocketAddr) -> String {
+fn advertised_host(host: Option<&str>, address: &SocketAddr) -> String {
     match host {
         Some(host) => host.to_owned(),
         None if address.ip().is_unspecified() => String::new(),
@@ -48,11 +48,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn miners_are_told_a_host_only_where_there_is_one() {
+    fn wildcard_address_is_not_advertised() {
         let everywhere = "0.0.0.0:5077".parse().unwrap();
         let one = "192.0.2.7:5077".parse().unwrap();
-        assert_eq!(host_of(None, &everywhere), "");
-        assert_eq!(host_of(None, &one), "192.0.2.7");
-        assert_eq!(host_of(Some("eu.pool.example"), &one), "eu.pool.example");
+        assert_eq!(advertised_host(None, &everywhere), "");
+        assert_eq!(advertised_host(None, &one), "192.0.2.7");
+        assert_eq!(advertised_host(Some("eu.pool.example"), &one), "eu.pool.example");
     }
 }

@@ -13,12 +13,12 @@ use parking_lot::Mutex;
 const FILE: &str = "epoch";
 
 /// Each coin allocates its own epoch, and coins start concurrently.
-static TAKING: Mutex<()> = Mutex::new(());
+static ALLOCATION_LOCK: Mutex<()> = Mutex::new(());
 
 /// Allocates `wanted` or the successor of the last epoch, whichever is higher, and stores it
 /// durably before returning.
-pub(super) fn take(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
-    let _taking = TAKING.lock();
+pub(super) fn allocate(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
+    let _guard = ALLOCATION_LOCK.lock();
     let path = directory.join(FILE);
     let last = match std::fs::read_to_string(&path) {
         Ok(text) => match text.trim().parse::<u64>() {
@@ -43,13 +43,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn epochs_rise_also_when_the_clock_goes_back() {
+    fn epochs_increase_even_if_the_clock_goes_back() {
         let directory = tempfile::tempdir().unwrap();
-        let take = |wanted| take(directory.path(), wanted).unwrap();
+        let take = |wanted| allocate(directory.path(), wanted).unwrap();
         assert_eq!(take(1_000), 1_000);
         assert_eq!(take(500), 1_001);
         assert_eq!(take(2_000), 2_000);
         std::fs::write(directory.path().join(FILE), "x").unwrap();
-        assert!(super::take(directory.path(), 1).is_err());
+        assert!(super::allocate(directory.path(), 1).is_err());
     }
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use anyhow::Context;
-use raftpool_gateway::{Driver, DriverParts, Metrics, Provider};
+use raftpool_gateway::{Driver, DriverDeps, Metrics, Provider};
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
 use raftpool_secrets::Keyring;
@@ -30,7 +30,7 @@ pub(super) fn start(
     for coin in coins.iter() {
         let metrics = Metrics::new(&coin.registry).context("cannot register gateway metrics")?;
         for (id, provider) in providers.clone() {
-            let mut parts = DriverParts {
+            let mut deps = DriverDeps {
                 id,
                 provider,
                 keys: keys.cloned(),
@@ -44,9 +44,9 @@ pub(super) fn start(
                 let driving = async {
                     coin.until_added().await;
                     if coin.disabled_gateways().contains(&id) {
-                        parts.provider = Err(SANDBOX_ON_MAINNET.to_owned());
+                        deps.provider = Err(SANDBOX_ON_MAINNET.to_owned());
                     }
-                    let driver = Driver::new(parts);
+                    let driver = Driver::new(deps);
                     let report = |alarms| drop(coin.gateway_alarms.lock().insert(id, alarms));
                     driver.run(report).await;
                 };

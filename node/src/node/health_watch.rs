@@ -10,12 +10,12 @@ use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::panel::{HealthFinding, Severity};
-use raftpool_api::panel::{ALERTS, judge_coins};
+use raftpool_api::panel::{ALERTS, merge_coin_findings};
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::cluster_admin::ClusterAdmin;
 use super::coin::NodeCoin;
-use super::vitals::Seen;
+use super::sampler::Observations;
 use crate::disk::Level;
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -25,7 +25,7 @@ const DRAIN_OVER: Duration = Duration::from_secs(10);
 pub(super) struct HealthWatch {
     admin: Arc<ClusterAdmin>,
     drain: Arc<dyn DrainControl>,
-    seen: Arc<Seen>,
+    observed: Arc<Observations>,
     /// One entry per coin in the ledger.
     coins: BTreeMap<CoinId, CoinHealth>,
     has_drained: bool,
@@ -43,13 +43,13 @@ impl HealthWatch {
     pub(super) fn new(
         admin: Arc<ClusterAdmin>,
         drain: Arc<dyn DrainControl>,
-        seen: Arc<Seen>,
+        observed: Arc<Observations>,
     ) -> prometheus::Result<Self> {
         let default = CoinHealth::new(&admin.coins[0].registry)?;
         Ok(Self {
             admin,
             drain,
-            seen,
+            observed,
             coins: BTreeMap::from([(CoinId::DEFAULT, default)]),
             has_drained: false,
         })
@@ -66,7 +66,7 @@ impl HealthWatch {
                 if !coin.id.is_default() {
                     // A finding about a node as a whole raises one alert, not one per coin.
                     let own = (coin.kind.coin().clone(), status.findings.clone());
-                    judge_coins(&mut status, vec![(Coin::default(), Vec::new()), own]);
+                    merge_coin_findings(&mut status, vec![(Coin::default(), Vec::new()), own]);
                 }
                 if let Err(error) = self.watch(coin, &status) {
                     tracing::warn!(coin = coin.name(), %error, "cannot register health metrics");
@@ -77,9 +77,9 @@ impl HealthWatch {
     }
 
     fn watch(&mut self, coin: &NodeCoin, status: &ClusterStatus) -> prometheus::Result<()> {
-        let vitals = status.nodes.iter().flat_map(|node| &node.vitals);
-        let longest = vitals.filter_map(|it| it.gauges.share_interval_ms).max();
-        coin.share_interval.lock().note(longest.unwrap_or(0));
+        let reports = status.nodes.iter().flat_map(|node| &node.vitals);
+        let longest = reports.filter_map(|it| it.gauges.share_interval_ms).max();
+        coin.share_interval.lock().record(longest.unwrap_or(0));
         let health = match self.coins.entry(coin.id) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(CoinHealth::new(&coin.registry)?),
@@ -92,7 +92,7 @@ impl HealthWatch {
     /// Drains the node while its disk is full. The drain is not forced, so a node whose miners have
     /// no alternative serves them for as long as it can.
     async fn drain_while_full(&mut self) {
-        let level = self.seen.disk.lock().0;
+        let level = self.observed.disk.lock().0;
         let is_draining = self.drain.status().drain_phase.is_some();
         if level == Level::Full && !is_draining {
             self.has_drained = self.drain.drain(Some(DRAIN_OVER), false).await.is_ok();
@@ -128,12 +128,12 @@ impl CoinHealth {
             Health::NoQuorum => 2,
         });
         let others = status.nodes.iter().filter(|node| node.id != status.node_id);
-        let is_of_others = |finding: &HealthFinding| {
+        let is_about_peer = |finding: &HealthFinding| {
             let mut others = others.clone();
             others.any(|node| node.reachable && Some(node.id) == finding.node_id)
         };
         for alert in ALERTS {
-            let found = status.findings.iter().filter(|it| !is_of_others(it));
+            let found = status.findings.iter().filter(|it| !is_about_peer(it));
             let count = found.filter(|it| it.runbook.as_deref() == Some(alert)).count();
             let gauge = self.findings.with_label_values(&[alert]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use raftpool_api::TokenIssuer;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use super::coin::NodeCoin;
 
@@ -29,8 +29,8 @@ impl TokenIssuer for Issuer {
         self.0.addresses()?.check_payee(address, pool_address)
     }
 
-    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
-        self.0.addresses()?.check_signature_form(signature)
+    fn check_signature_format(&self, signature: &str) -> Result<(), String> {
+        self.0.addresses()?.check_signature_format(signature)
     }
 
     fn check_signature(&self, address: &str, text: &str, signature: &str) -> Result<(), String> {

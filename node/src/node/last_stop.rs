@@ -24,7 +24,7 @@ pub(crate) struct LastStop {
 impl LastStop {
     /// Reads the record from a data directory. Returns `None` if it is missing or unreadable.
     pub(crate) fn read(directory: &Path) -> Option<Self> {
-        let text = std::fs::read(file_in(directory)).ok()?;
+        let text = std::fs::read(path_in(directory)).ok()?;
         serde_json::from_slice(&text)
             .inspect_err(|error| {
                 tracing::warn!(%error, "cannot parse the record of this node's last fatal stop")
@@ -34,7 +34,7 @@ impl LastStop {
 
     /// Writes the record to the data directory. This can fail if the disk caused the stop.
     pub(crate) fn write(&self, directory: &Path) -> anyhow::Result<()> {
-        let file = file_in(directory);
+        let file = path_in(directory);
         let text =
             serde_json::to_vec(self).context("cannot encode the record of the fatal stop")?;
         crate::files::write(&file, &text)
@@ -43,7 +43,7 @@ impl LastStop {
 }
 
 /// Returns the record's path, which an operator needs in order to overrule the majority.
-pub(crate) fn file_in(directory: &Path) -> PathBuf {
+pub(crate) fn path_in(directory: &Path) -> PathBuf {
     directory.join(FILE)
 }
 
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_node_leaves_is_read_by_the_next_and_nonsense_is_nothing() {
+    fn record_round_trips_and_corrupt_file_is_ignored() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(LastStop::read(directory.path()), None);
         let stop = LastStop {
@@ -62,7 +62,7 @@ mod tests {
         };
         stop.write(directory.path()).unwrap();
         assert_eq!(LastStop::read(directory.path()), Some(stop));
-        std::fs::write(file_in(directory.path()), "{").unwrap();
+        std::fs::write(path_in(directory.path()), "{").unwrap();
         assert_eq!(LastStop::read(directory.path()), None);
     }
 }

@@ -13,7 +13,7 @@ use anyhow::Context;
 use prometheus::Registry;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
-use raftpool_api::dto::names::DrainPhase;
+use raftpool_api::dto::enums::DrainPhase;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
@@ -23,13 +23,13 @@ use raftpool_raft::RaftNode;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
+use super::bootstrap::BootstrapError;
 use super::coin::NodeCoin;
-use super::drain::DrainMark;
-use super::founding::FoundingError;
-use super::interference::Interference;
+use super::drain::DrainState;
 use super::serving::{Mining, Serving, stratum_config};
-use super::{endpoints, founding};
-use crate::coins::{self, Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
+use super::test_hooks::TestHooks;
+use super::{bootstrap, endpoints};
+use crate::coins::{self, Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::{CoinConfig, Config, NodeSection};
 use crate::system::now_ms;
 
@@ -45,8 +45,8 @@ const RETRY_MAX: Duration = Duration::from_secs(60);
 pub(super) struct Launcher {
     raft: Arc<RaftNode>,
     node: NodeSection,
-    interference: Interference,
-    drain: DrainMark,
+    hooks: TestHooks,
+    drain: DrainState,
     /// Notified when a non-default coin has opened its listeners, or any coin has closed them.
     pub(super) listening: Arc<Notify>,
 }
@@ -55,10 +55,10 @@ impl Launcher {
     pub(super) fn new(
         config: &Config,
         raft: Arc<RaftNode>,
-        interference: Interference,
-        drain: DrainMark,
+        hooks: TestHooks,
+        drain: DrainState,
     ) -> Self {
-        Self { raft, node: config.raw.node.clone(), interference, drain, listening: Arc::default() }
+        Self { raft, node: config.raw.node.clone(), hooks, drain, listening: Arc::default() }
     }
 
     /// Starts the default coin, which must have settings in the ledger, and returns those settings.
@@ -69,11 +69,11 @@ impl Launcher {
             Ok(config) => config.context("the default coin has no configuration")?,
             Err(error) => {
                 self.start_paying(coin, None, params, &settings)?;
-                coin.note_failure(&error);
+                coin.record_failure(&error);
                 return Ok(settings);
             }
         };
-        founding::check_network(config).await?;
+        bootstrap::check_network(config).await?;
         let chain = self.connect(coin, config.clone(), params)?;
         let registry = coin.registry.clone();
         let mining = self.start_mining(coin, &*chain, config, registry).await?;
@@ -90,7 +90,7 @@ impl Launcher {
                 Ok(Some(added)) => break added,
                 Ok(None) => sleep(POLL_INTERVAL).await,
                 Err(error) => {
-                    coin.note_failure(&error);
+                    coin.record_failure(&error);
                     sleep(ADD_INTERVAL).await;
                 }
             }
@@ -106,7 +106,7 @@ impl Launcher {
     /// Waits until the ledger has another network or address than `started`, then disconnects the miners.
     pub(super) async fn stop_mining_after_move(&self, coin: &NodeCoin, started: &Settings) {
         let current = until_moved(coin, started).await;
-        coin.note_failure(&FoundingError::moved(&started.pool_address, &current).into());
+        coin.record_failure(&BootstrapError::moved(&started.pool_address, &current).into());
         if let Some(mining) = coin.serving.take_mining() {
             mining.stratum.shutdown().await;
             self.listening.notify_one();
@@ -114,26 +114,26 @@ impl Launcher {
     }
 
     async fn start_added(&self, coin: &NodeCoin, params: CoinParams, settings: &Settings) {
-        let mut retry = Retry(RETRY_MIN);
+        let mut backoff = Backoff(RETRY_MIN);
         // Without a usable section the node can still lead, so it must be able to pay.
         let usable = usable_config(coin, settings);
         let config = usable.as_ref().ok().copied().flatten();
         let chain = loop {
             match self.start_paying(coin, config, params, settings) {
                 Ok(chain) => break chain,
-                Err(error) => retry.after(coin, error).await,
+                Err(error) => backoff.after(coin, error).await,
             }
         };
         let Some(config) = config else {
             match &usable {
-                Err(error) => coin.note_failure(error),
-                Ok(_) => coin.note_waiting(format!("no [coins.{}] section", coin.name())),
+                Err(error) => coin.record_failure(error),
+                Ok(_) => coin.record_waiting(format!("no [coins.{}] section", coin.name())),
             }
             return;
         };
-        coin.note_waiting("starting the mining server".into());
+        coin.record_waiting("starting the mining server".into());
         while let Err(error) = self.try_mining(coin, &*chain, config).await {
-            retry.after(coin, error).await;
+            backoff.after(coin, error).await;
         }
         self.listening.notify_one();
     }
@@ -144,17 +144,17 @@ impl Launcher {
             return Ok(Some(added));
         }
         let Some(config) = &coin.config else {
-            coin.note_waiting("the pool does not mine this coin".into());
+            coin.record_waiting("the pool does not mine this coin".into());
             return Ok(None);
         };
         if self.raft.finalized_version()?.version < COINS_VERSION {
-            coin.note_waiting(format!(
+            coin.record_waiting(format!(
                 "waiting for command version {COINS_VERSION} to be finalized"
             ));
             return Ok(None);
         }
         // A node without a wallet waits here until one with a wallet has added the coin.
-        coins::confirm(config).await?;
+        coins::confirm_identity(config).await?;
         let body = Body::AddCoin(AddCoin {
             coin: Some(coin.kind.coin().to_definition()),
             settings: Some(Box::new(config.ledger_settings()?)),
@@ -165,7 +165,7 @@ impl Launcher {
             Ok(Outcome::Rejected(rejection)) => Err(rejection).context("cannot add the coin"),
             Ok(_) => coin.find_in_ledger(),
             Err(ProposeError::NotAccepted(reason) | ProposeError::Unknown(reason)) => {
-                coin.note_waiting(format!("the coin is not in the ledger yet: {reason}"));
+                coin.record_waiting(format!("the coin is not in the ledger yet: {reason}"));
                 sleep(RETRY_MIN).await;
                 Ok(None)
             }
@@ -199,7 +199,7 @@ impl Launcher {
         let registry = Registry::new();
         let starting = self.start_mining(coin, chain, config, registry.clone());
         let mining = starting.await?;
-        coin.registry.register(Box::new(Nested(registry)))?;
+        coin.registry.register(Box::new(NestedRegistry(registry)))?;
         self.admit_miners(coin, mining);
         Ok(())
     }
@@ -210,7 +210,7 @@ impl Launcher {
         config: CoinConfig,
         params: CoinParams,
     ) -> anyhow::Result<Arc<dyn Chain>> {
-        coin.kind.connect(ChainParts {
+        coin.kind.connect(ChainDeps {
             config,
             params,
             cluster: coin.cluster.clone(),
@@ -219,11 +219,11 @@ impl Launcher {
     }
 
     fn start_payouts(&self, coin: &NodeCoin, chain: Arc<dyn Chain>) -> anyhow::Result<()> {
-        let payouts = chain.start_payouts(PayingParts {
-            cluster: self.cluster_of(coin),
+        let payouts = chain.start_payouts(PayoutStartDeps {
+            cluster: self.cluster_for(coin),
             registry: coin.registry.clone(),
-            step_hook: self.interference.step_hook.clone(),
-            hides_peer_wallets: self.interference.hides_peer_wallets,
+            step_hook: self.hooks.step_hook.clone(),
+            hides_peer_wallets: self.hooks.hides_peer_wallets,
             disabled_gateways: coin.disabled_gateways(),
         });
         coin.serving.put(Serving {
@@ -241,16 +241,16 @@ impl Launcher {
         config: &CoinConfig,
         registry: Registry,
     ) -> anyhow::Result<Mining> {
-        let cluster = self.cluster_of(coin);
-        let parts = MiningParts {
+        let cluster = self.cluster_for(coin);
+        let deps = MiningDeps {
             config: stratum_config(config)?,
-            identity: founding::identity(&*cluster, &self.node, now_ms())?,
+            identity: bootstrap::identity(&*cluster, &self.node, now_ms())?,
             cluster,
             registry,
         };
-        let stratum = chain.start_mining(parts).await;
+        let stratum = chain.start_mining(deps).await;
         let stratum = stratum.context("cannot start the mining server")?;
-        Ok(Mining { endpoints: endpoints::of(config, stratum.local_addresses())?, stratum })
+        Ok(Mining { endpoints: endpoints::advertised(config, stratum.local_addresses())?, stratum })
     }
 
     /// Installs the mining server. It starts closed if the node is already disconnecting miners or
@@ -258,16 +258,16 @@ impl Launcher {
     fn admit_miners(&self, coin: &NodeCoin, mining: Mining) {
         coin.serving.put_mining(mining);
         // Under the slot's lock, so that a concurrent `undrain` reopens the server afterwards.
-        coin.serving.look_mining(|mining| {
+        coin.serving.inspect_mining(|mining| {
             if let Some((DrainPhase::Leaving | DrainPhase::Drained, _)) = self.drain.get() {
-                mining.stratum.exit().close();
+                mining.stratum.drain_handle().close();
             }
         });
-        coin.note_started();
+        coin.record_started();
     }
 
-    fn cluster_of(&self, coin: &NodeCoin) -> Arc<dyn Cluster> {
-        CoinCluster::of(self.interference.wrap(self.raft.clone()), coin.id)
+    fn cluster_for(&self, coin: &NodeCoin) -> Arc<dyn Cluster> {
+        CoinCluster::wrap(self.hooks.wrap(self.raft.clone()), coin.id)
     }
 }
 
@@ -277,10 +277,10 @@ fn usable_config<'a>(
     settings: &Settings,
 ) -> anyhow::Result<Option<&'a CoinConfig>> {
     if let Some(config) = &coin.config {
-        if let Some(mismatch) = founding::check_identity(config, &*coin.cluster)? {
+        if let Some(mismatch) = bootstrap::check_identity(config, &*coin.cluster)? {
             return Err(mismatch.into());
         }
-        founding::compare_settings(config, settings)?;
+        bootstrap::compare_settings(config, settings)?;
     }
     Ok(coin.config.as_ref())
 }
@@ -299,20 +299,20 @@ async fn until_moved(coin: &NodeCoin, started: &Settings) -> Settings {
 }
 
 /// The next delay after a failure.
-struct Retry(Duration);
+struct Backoff(Duration);
 
-impl Retry {
+impl Backoff {
     async fn after(&mut self, coin: &NodeCoin, error: anyhow::Error) {
-        coin.note_failure(&error);
+        coin.record_failure(&error);
         sleep(self.0).await;
         self.0 = (self.0 * 2).min(RETRY_MAX);
     }
 }
 
 /// Exports one registry through another.
-struct Nested(Registry);
+struct NestedRegistry(Registry);
 
-impl Collector for Nested {
+impl Collector for NestedRegistry {
     fn desc(&self) -> Vec<&Desc> {
         Vec::new()
     }

@@ -9,13 +9,13 @@ use raftpool_ledger::COMMAND_VERSION;
 use raftpool_raft::{RaftNode, RaftStatus};
 use raftpool_store::LatencyHistogram;
 
-use super::drain::DrainMark;
+use super::drain::DrainState;
 
 /// A metric's name, help text and reader. The metric is not exported while the reader returns
 /// `None`.
-type Reading = (&'static str, &'static str, fn(&RaftStatus) -> Option<u64>);
+type MetricSpec = (&'static str, &'static str, fn(&RaftStatus) -> Option<u64>);
 
-const GAUGES: &[Reading] = &[
+const GAUGES: &[MetricSpec] = &[
     ("raftpool_raft_is_leader", "1 if this node is the leader", |status| {
         Some(u64::from(status.leadership.is_leader()))
     }),
@@ -87,7 +87,7 @@ const GAUGES: &[Reading] = &[
     }),
 ];
 
-const COUNTERS: &[Reading] = &[
+const COUNTERS: &[MetricSpec] = &[
     ("raftpool_raft_proposals_committed_total", "Proposals committed and applied", |status| {
         Some(status.proposals.committed)
     }),
@@ -106,14 +106,14 @@ const SYNC_NAME: &str = "raftpool_store_log_sync_seconds";
 
 struct RaftCollector {
     raft: Arc<RaftNode>,
-    drain: DrainMark,
+    drain: DrainState,
     last_stop_ms: u64,
 }
 
 pub(super) fn register(
     registry: &Registry,
     raft: Arc<RaftNode>,
-    drain: DrainMark,
+    drain: DrainState,
     last_stop_ms: u64,
 ) -> Result<(), prometheus::Error> {
     registry.register(Box::new(RaftCollector { raft, drain, last_stop_ms }))

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::import::{PastPayments, PastRecipient};
 use raftpool_api::dto::payout::transfers_of;
+use raftpool_api::dto::payout_rules::{LeftOut, NonceInsight, Simulation};
 use raftpool_api::dto::reconcile::{StatedTransfer, UncertainTransfer};
-use raftpool_api::dto::rules::{LeftOut, NonceInsight, Simulation};
-use raftpool_api::{BlockOrigin, BlockPayment, Finding, PayoutInsight};
+use raftpool_api::{BlockOrigin, BlockPayment, PayoutInspector, ReconciliationReport};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::PaidTo;
 use raftpool_payout as payout;
@@ -20,25 +20,25 @@ pub(super) struct NodePayouts(pub(super) Arc<NodeCoin>);
 
 impl NodePayouts {
     fn queries(&self) -> Option<PayoutQueries> {
-        self.0.serving.look(|serving| serving.payouts.queries())
+        self.0.serving.inspect(|serving| serving.payouts.queries())
     }
 }
 
-impl PayoutInsight for NodePayouts {
+impl PayoutInspector for NodePayouts {
     fn nonce(&self) -> Option<NonceInsight> {
         self.nonce_of(self.queries()?.nonce()?.payout_id)
     }
 
     fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
-        let facts = self.queries()?.nonce_of(payout_id)?;
+        let info = self.queries()?.nonce_of(payout_id)?;
         Some(NonceInsight {
-            payout_id: facts.payout_id,
-            nonce: facts.nonce,
-            stable_nonce: facts.stable_nonce,
-            top_nonce: facts.top_nonce,
-            stable_topoheight: facts.stable_topoheight,
-            is_used_by_another: facts.is_used_by_another,
-            at_ms: facts.at_ms,
+            payout_id: info.payout_id,
+            nonce: info.nonce,
+            stable_nonce: info.stable_nonce,
+            top_nonce: info.top_nonce,
+            stable_topoheight: info.stable_topoheight,
+            is_used_by_another: info.is_used_by_another,
+            at_ms: info.at_ms,
         })
     }
 
@@ -46,7 +46,7 @@ impl PayoutInsight for NodePayouts {
         let queries = self.queries();
         Box::pin(async move {
             let queries = queries.ok_or("this node is not serving yet")?;
-            queries.simulate().await.map(shown)
+            queries.simulate().await.map(converted)
         })
     }
 
@@ -54,13 +54,13 @@ impl PayoutInsight for NodePayouts {
         &self,
         paid: Vec<StatedTransfer>,
         write_off: Vec<String>,
-    ) -> BoxFuture<'_, Result<Finding, String>> {
+    ) -> BoxFuture<'_, Result<ReconciliationReport, String>> {
         let queries = self.queries();
         Box::pin(async move {
             let queries = queries.ok_or("this node is not serving yet")?;
-            let paid = paid.into_iter().map(stated).collect();
+            let paid = paid.into_iter().map(convert_stated).collect();
             let statements = payout::Statements { paid, write_off };
-            queries.reconciliation_with(&statements).await.map(found)
+            queries.reconciliation_with(&statements).await.map(report)
         })
     }
 
@@ -121,8 +121,8 @@ impl PayoutInsight for NodePayouts {
         })
     }
 
-    fn looked_up_to(&self) -> Option<u64> {
-        self.queries()?.looked_up_to()
+    fn scanned_topoheight(&self) -> Option<u64> {
+        self.queries()?.scanned_up_to()
     }
 
     fn stable_topoheight(&self) -> BoxFuture<'_, Option<u64>> {
@@ -131,7 +131,7 @@ impl PayoutInsight for NodePayouts {
     }
 }
 
-fn stated(transfer: StatedTransfer) -> (String, PaidTo) {
+fn convert_stated(transfer: StatedTransfer) -> (String, PaidTo) {
     let paid = PaidTo {
         address: transfer.address,
         amount_atomic: u64::try_from(transfer.amount_atomic.0).unwrap_or(u64::MAX),
@@ -139,51 +139,51 @@ fn stated(transfer: StatedTransfer) -> (String, PaidTo) {
     (transfer.tx_hash, paid)
 }
 
-fn uncertain(transfer: payout::UncertainTransfer) -> (Vec<u8>, UncertainTransfer) {
-    let shown = UncertainTransfer {
-        address: transfer.shown.address,
-        data: transfer.shown.data.unwrap_or_default(),
-        amount_atomic: transfer.shown.amount_atomic.into(),
+fn convert_uncertain(transfer: payout::UncertainTransfer) -> (Vec<u8>, UncertainTransfer) {
+    let converted = UncertainTransfer {
+        address: transfer.entry.address,
+        data: transfer.entry.data.unwrap_or_default(),
+        amount_atomic: transfer.entry.amount_atomic.into(),
         guess: transfer.guess,
         candidates: transfer.candidates,
     };
-    (transfer.tx_hash, shown)
+    (transfer.tx_hash, converted)
 }
 
-fn found(found: payout::Reconciliation) -> Finding {
-    Finding {
-        problems: found.problems,
-        spends: found.spends,
-        uncertain: found.uncertain.into_iter().map(uncertain).collect(),
-        payee_problems: found.payee_problems,
-        unbooked: found.unbooked,
-        books_nonce: found.books_nonce,
-        stable_nonce: found.stable_nonce,
-        top_nonce: found.top_nonce,
-        stable_height: found.stable_height,
-        stable_topoheight: found.stable_topoheight,
-        wallet_atomic: found.wallet_atomic,
-        owed_atomic: found.owed_atomic,
+fn report(report: payout::Reconciliation) -> ReconciliationReport {
+    ReconciliationReport {
+        problems: report.problems,
+        spends: report.spends,
+        uncertain: report.uncertain.into_iter().map(convert_uncertain).collect(),
+        payee_problems: report.payee_problems,
+        non_payments: report.non_payments,
+        ledger_nonce: report.ledger_nonce,
+        stable_nonce: report.stable_nonce,
+        top_nonce: report.top_nonce,
+        stable_height: report.stable_height,
+        stable_topoheight: report.stable_topoheight,
+        wallet_atomic: report.wallet_atomic,
+        owed_atomic: report.owed_atomic,
     }
 }
 
-fn shown(simulation: payout::Simulation) -> Simulation {
+fn converted(simulation: payout::Simulation) -> Simulation {
     let counts = simulation.left_out_counts.into_iter();
     let debits = simulation.payees.iter().map(|p| u128::from(p.debit_atomic));
     Simulation {
         debit_atomic: debits.sum::<u128>().into(),
-        obstacles: simulation.obstacles,
+        obstacles: simulation.blockers,
         payees: transfers_of(simulation.payees),
         pool_fee_budget_atomic: simulation.pool_fee_budget_atomic.into(),
         needs_approval: simulation.needs_approval,
-        left_out: simulation.left_out.into_iter().map(left_out).collect(),
+        left_out: simulation.left_out.into_iter().map(convert_left_out).collect(),
         left_out_counts: counts.map(|(reason, count)| (reason.into(), count)).collect(),
         is_complete: simulation.is_complete,
         is_leading: simulation.is_leading,
     }
 }
 
-fn left_out(left: payout::LeftOut) -> LeftOut {
+fn convert_left_out(left: payout::LeftOut) -> LeftOut {
     LeftOut {
         address: left.address,
         balance_atomic: left.balance_atomic.into(),

@@ -15,7 +15,7 @@ use raftpool_api::panel::{PRICE_FAULT, PRICE_SOURCE_FAULT};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Price;
 use raftpool_ledger::price::{
-    JUMP_PERCENT_MAX, PRICE_VERSION, Prices, format_nano, is_jump, jump_origin_nano, price_text,
+    JUMP_PERCENT_MAX, PRICE_VERSION, Prices, format_nano, format_price, is_jump, jump_origin_nano,
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError};
@@ -99,12 +99,12 @@ impl PriceFeed {
             return Vec::new();
         };
         let now_ms = self.clock.now_ms();
-        let of_sources = self.poller.as_ref().and_then(|it| it.source_fault(now_ms));
-        let of_manual = snapshot.contradiction().filter(|_| is_leader);
+        let source_fault = self.poller.as_ref().and_then(|it| it.source_fault(now_ms));
+        let manual_fault = snapshot.manual_price_fault().filter(|_| is_leader);
         let faults = [
             (PRICE_FAULT, self.unavailability(&snapshot)),
-            (PRICE_SOURCE_FAULT, of_sources),
-            (PRICE_SOURCE_FAULT, of_manual),
+            (PRICE_SOURCE_FAULT, source_fault),
+            (PRICE_SOURCE_FAULT, manual_fault),
         ];
         let fault = |(kind, detail): (&str, Option<String>)| {
             let (kind, detail) = (kind.to_owned(), detail?);
@@ -147,7 +147,7 @@ impl PriceFeed {
 
 impl Snapshot {
     fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
-        let (current, terms) = (view.current_price(now_ms)?, view.gateway_settings()?);
+        let (current, settings) = (view.current_price(now_ms)?, view.gateway_settings()?);
         let reference = match &current {
             Some(current) => view.reference_price(&current.currency, now_ms)?,
             None => None,
@@ -157,7 +157,7 @@ impl Snapshot {
             current,
             reference,
             prices: view.prices()?,
-            sale_currency: (!terms.providers.is_empty()).then_some(terms.currency),
+            sale_currency: (!settings.providers.is_empty()).then_some(settings.currency),
         })
     }
 
@@ -168,7 +168,7 @@ impl Snapshot {
              verify it, then run `raftpool price accept`",
             format_nano(jump_origin_nano(&self.prices, held)?),
             held.currency,
-            price_text(held),
+            format_price(held),
         ))
     }
 
@@ -182,13 +182,13 @@ impl Snapshot {
     }
 
     /// Reports a price that is far from its reference, which only a manual price can be.
-    fn contradiction(&self) -> Option<String> {
+    fn manual_price_fault(&self) -> Option<String> {
         let (manual, feed) = (self.current.as_ref()?, self.reference.as_ref()?);
         is_jump(feed.price_nano, manual.price_nano).then(|| {
             format!(
                 "the manual price of {} is more than {JUMP_PERCENT_MAX}% from the feed's {}",
-                price_text(manual),
-                price_text(feed),
+                format_price(manual),
+                format_price(feed),
             )
         })
     }

@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::panel::{Fault, Vitals};
-use raftpool_api::dto::word::Words;
 use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
@@ -16,16 +16,16 @@ use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
 use super::KEY_FAULT;
+use super::clock_monitor::ledger_time_ms;
 use super::coin::{NodeCoin, NodeCoins};
-use super::drain::DrainMark;
-use super::facts::{alarms_of, status_of};
+use super::drain::DrainState;
+use super::live_info::{payout_alarms, payout_status};
+use super::sampler::Observations;
 use super::serving::Serving;
-use super::timekeeper::ledger_time_ms;
-use super::vitals::Seen;
 use crate::config::PublicSection;
 use crate::disk::Level;
+use crate::formatting::duration;
 use crate::system::{Moment, now_ms};
-use crate::words::duration;
 
 /// Interval for sampling the accepted share and work counters.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
@@ -48,12 +48,12 @@ const COIN_FAULT: &str = "coin";
 pub(super) struct Reporter {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
-    drain: DrainMark,
+    drain: DrainState,
     started: Moment,
     api_address: OnceLock<SocketAddr>,
     samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
     /// Updated by the background tasks.
-    pub(super) seen: Arc<Seen>,
+    pub(super) observed: Arc<Observations>,
     /// Public information, excluding the endpoints.
     public: PublicFacts,
 }
@@ -71,7 +71,7 @@ impl Reporter {
     pub(super) fn start(
         raft: Arc<RaftNode>,
         coins: NodeCoins,
-        drain: DrainMark,
+        drain: DrainState,
         public: &PublicSection,
     ) -> Arc<Self> {
         let reporter = Arc::new(Self {
@@ -81,7 +81,7 @@ impl Reporter {
             started: Moment::now(),
             api_address: OnceLock::new(),
             samples: Mutex::default(),
-            seen: Arc::default(),
+            observed: Arc::default(),
             public: PublicFacts {
                 name: public.node_name.clone().unwrap_or_default(),
                 region: public.region.clone().unwrap_or_default(),
@@ -120,55 +120,55 @@ impl Reporter {
             drain_phase: self
                 .drain
                 .get()
-                .map_or_else(String::new, |(phase, _)| phase.word().to_owned()),
+                .map_or_else(String::new, |(phase, _)| phase.wire_name().to_owned()),
             ..NodeReport::default()
         };
         let faults = self.faults(status);
-        let mut report = self.of_coin(&self.coins[0], common.clone(), &faults);
+        let mut report = self.coin_report(&self.coins[0], common.clone(), &faults);
         for coin in &self.coins[1..] {
-            let own = self.of_coin(coin, common.clone(), &faults);
+            let own = self.coin_report(coin, common.clone(), &faults);
             report.coins.insert(coin.id.number(), own);
         }
         report
     }
 
     /// Adds one coin's state and faults to the node-level report and faults.
-    fn of_coin(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
+    fn coin_report(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
         let (shares_thousandths, work) = self.rates(coin);
         report.shares_per_second_thousandths = shares_thousandths;
         report.work_per_second_hashes = work;
-        report.public = Some(self.public_facts(coin));
+        report.public = Some(self.public_info(coin));
         report.is_unconfigured = coin.config.is_none();
-        let served = coin.serving.look(|serving| fill(&mut report, serving));
-        let mut vitals = served.unwrap_or_default();
+        let served = coin.serving.inspect(|serving| add_serving_state(&mut report, serving));
+        let mut health = served.unwrap_or_default();
         if !report.serving && report.waiting_reason.is_empty() {
-            report.waiting_reason = coin.waiting_for(&self.raft);
+            report.waiting_reason = coin.wait_reason(&self.raft);
         }
         for fault in faults {
             report.errors.push(fault.detail.clone());
-            vitals.faults.push(fault.clone());
+            health.faults.push(fault.clone());
         }
         // These are not added to the errors, which are shown as reasons why a node does not serve
         // or pay.
-        vitals.faults.extend(coin.price_faults.lock().clone());
+        health.faults.extend(coin.price_faults.lock().clone());
         for alarm in coin.gateway_alarms.lock().values().flatten() {
-            vitals.faults.push(fault(alarm.kind.name(), &alarm.detail));
+            health.faults.push(fault(alarm.kind.name(), &alarm.detail));
         }
         for mode in coin.test_modes() {
             let detail = mode.to_string();
-            vitals.faults.push(fault(TEST_MODE_FAULT, &detail));
+            health.faults.push(fault(TEST_MODE_FAULT, &detail));
         }
         // A coin that fails before it is in the ledger has no status of its own.
         if coin.id.is_default() {
-            let gateways = self.seen.gateways.get();
-            vitals.faults.extend(gateways.and_then(|it| it.fault()));
+            let gateways = self.observed.gateways.get();
+            health.faults.extend(gateways.and_then(|it| it.fault()));
             let pending = self.coins.iter().filter(|coin| !coin.is_added());
             for detail in pending.filter_map(|coin| coin.failure()) {
-                vitals.faults.push(fault(COIN_FAULT, &detail));
+                health.faults.push(fault(COIN_FAULT, &detail));
             }
         }
-        vitals.gauges = coin.gauges.lock().clone();
-        report.vitals_json = serde_json::to_string(&vitals).unwrap_or_default();
+        health.gauges = coin.gauges.lock().clone();
+        report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
         report
     }
 
@@ -182,11 +182,11 @@ impl Reporter {
         let reload = reload.map(|it| {
             format!("cannot load the peer certificates, so the next start will fail: {it}")
         });
-        let (level, free_bytes) = *self.seen.disk.lock();
+        let (level, free_bytes) = *self.observed.disk.lock();
         let disk = |at| (level == at).then(|| disk_error(free_bytes));
-        let channels = self.seen.notifications.get();
+        let channels = self.observed.notifications.get();
         let errors = [
-            ("clock", self.seen.clock_offset_ms.lock().map(offset_error)),
+            ("clock", self.observed.clock_offset_ms.lock().map(offset_error)),
             ("ledger_time", clock_error(ledger_time_ms(&self.raft), now_ms)),
             ("disk_low", disk(Level::Low)),
             ("disk_full", disk(Level::Full)),
@@ -196,20 +196,20 @@ impl Reporter {
             ("certificate_reload", reload),
             ("stopped", status.stopped),
             ("diverged", status.divergence),
-            ("twin", status.twin),
+            ("twin", status.duplicate),
             ("address", status.address_problem),
-            ("distance", distance_error(&status.round_trips, limit)),
+            ("distance", latency_error(&status.round_trips, limit)),
             ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
-            (KEY_FAULT, self.seen.fit.borrow().trouble.clone()),
+            (KEY_FAULT, self.observed.key_status.borrow().problem.clone()),
         ];
-        let of_archive = self.seen.archive.get().map(|archive| archive.faults());
-        let errors = errors.into_iter().chain(of_archive.into_iter().flatten());
+        let archive_faults = self.observed.archive.get().map(|archive| archive.faults());
+        let errors = errors.into_iter().chain(archive_faults.into_iter().flatten());
         errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
     }
 
     /// Returns the public information: the node's names and, once it is mining, its endpoints.
-    fn public_facts(&self, coin: &NodeCoin) -> PublicFacts {
-        let endpoints = coin.serving.look_mining(|mining| mining.endpoints.clone());
+    fn public_info(&self, coin: &NodeCoin) -> PublicFacts {
+        let endpoints = coin.serving.inspect_mining(|mining| mining.endpoints.clone());
         PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
     }
 
@@ -236,7 +236,7 @@ impl Reporter {
 
 impl Sample {
     fn of(coin: &NodeCoin) -> Self {
-        let accepted = coin.serving.look_mining(|mining| mining.stratum.accepted());
+        let accepted = coin.serving.inspect_mining(|mining| mining.stratum.accepted());
         let (shares, work) = accepted.unwrap_or_default();
         let at = Instant::now();
         Self { at, shares, work }
@@ -244,15 +244,15 @@ impl Sample {
 }
 
 /// Reports a round-trip time above `limit`. Late heartbeat responses make leadership unstable.
-fn distance_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
-    let (node_id, farthest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
-    (*farthest > limit).then(|| {
+fn latency_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
+    let (node_id, slowest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
+    (*slowest > limit).then(|| {
         format!(
             "the round-trip time to node {node_id} is {} ms, above the {} ms limit for stable \
              leadership: set `cluster.election_timeout_ms` to {} or more on every node",
-            farthest.as_millis(),
+            slowest.as_millis(),
             limit.as_millis(),
-            3 * farthest.as_millis()
+            3 * slowest.as_millis()
         )
     })
 }
@@ -275,14 +275,14 @@ fn offset_error(offset_ms: i64) -> String {
 }
 
 fn expired_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
-    let what = if peer.authority_expires_at_ms <= now_ms {
+    let message = if peer.authority_expires_at_ms <= now_ms {
         "the cluster's CA certificate has expired: add a new one to `ca.pem` on every node"
     } else if peer.certificate_expires_at_ms <= now_ms {
         "the node certificate has expired: run `raftpool cluster issue` before any node restarts"
     } else {
         return None;
     };
-    Some(what.to_owned())
+    Some(message.to_owned())
 }
 
 /// Reports a certificate that expires within weeks and has not been renewed.
@@ -308,8 +308,8 @@ fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
 
 /// Reports a ledger time that is ahead of the clock, which happens after a node proposes with a
 /// wrong clock.
-fn clock_error(books_time_ms: u64, now_ms: u64) -> Option<String> {
-    let ahead_ms = books_time_ms.saturating_sub(now_ms);
+fn clock_error(ledger_ms: u64, now_ms: u64) -> Option<String> {
+    let ahead_ms = ledger_ms.saturating_sub(now_ms);
     (ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
         format!(
             "the ledger's time is {} ahead of this node's clock, which delays payouts by the same \
@@ -339,7 +339,7 @@ fn fault(kind: &str, detail: &str) -> Fault {
 }
 
 /// Adds the state of a serving node to `report`, and returns its health details for the panel.
-fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
+fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let mut faults = Vec::new();
     if let Some(mining) = &serving.mining {
         let mut conditions = serving.chain.conditions().into_iter();
@@ -370,10 +370,10 @@ fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
         report.template_received_at_ms = Some(template.received_at_ms);
     }
     let status = serving.payouts.status();
-    report.errors.extend(alarms_of(&status));
+    report.errors.extend(payout_alarms(&status));
     let alarms = status.alarms.iter();
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
-    report.payout_status = status_of(status);
+    report.payout_status = payout_status(status);
     Vitals { daemons, faults, ..Vitals::default() }
 }
 
@@ -382,7 +382,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn books_ahead_of_the_clock_are_an_error() {
+    fn ledger_time_ahead_of_clock_is_an_error() {
         assert_eq!(clock_error(CLOCK_AHEAD_MAX_MS, 0), None);
         assert_eq!(clock_error(0, 9_999_999), None);
         let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000).unwrap();
@@ -390,16 +390,16 @@ mod tests {
     }
 
     #[test]
-    fn nodes_too_far_apart_for_their_timing_are_an_error_that_says_what_to_set() {
+    fn high_latency_error_suggests_an_election_timeout() {
         let ms = Duration::from_millis;
         let round_trips = BTreeMap::from([(2, ms(1)), (3, ms(210))]);
-        assert_eq!(distance_error(&round_trips, ms(210)), None);
-        let error = distance_error(&round_trips, ms(125)).unwrap();
+        assert_eq!(latency_error(&round_trips, ms(210)), None);
+        let error = latency_error(&round_trips, ms(125)).unwrap();
         assert!(error.contains("node 3") && error.contains("to 630 or"), "{error}");
     }
 
     #[test]
-    fn certificates_are_told_weeks_before_they_expire_with_why_nobody_renews_them() {
+    fn expiring_certificates_are_reported_with_renewal_problem() {
         let peer = |certificate_days, authority_days, problem: Option<&str>| PeerStatus {
             listening: None,
             address: String::new(),
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn rates_are_taken_over_the_time_that_passed() {
+    fn rates_use_the_elapsed_time() {
         let first = Sample { at: Instant::now(), shares: 10, work: 1_000 };
         let later = |seconds_milli| Sample {
             at: first.at + Duration::from_millis(seconds_milli),

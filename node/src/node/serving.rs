@@ -37,9 +37,9 @@ impl Serving {
 
 /// Holds the components once they have started. Readers hold the lock, so they must not block.
 #[derive(Default)]
-pub(super) struct Slot(Mutex<Option<Serving>>);
+pub(super) struct ServingSlot(Mutex<Option<Serving>>);
 
-impl Slot {
+impl ServingSlot {
     pub(super) fn put(&self, serving: Serving) {
         *self.0.lock() = Some(serving);
     }
@@ -61,17 +61,17 @@ impl Slot {
     }
 
     /// Calls `inspect` with the components. Returns `None` if they have not started.
-    pub(super) fn look<T>(&self, look: impl FnOnce(&Serving) -> T) -> Option<T> {
-        self.0.lock().as_ref().map(look)
+    pub(super) fn inspect<T>(&self, inspect: impl FnOnce(&Serving) -> T) -> Option<T> {
+        self.0.lock().as_ref().map(inspect)
     }
 
     /// Calls `inspect` with the mining server. Returns `None` if there is none.
-    pub(super) fn look_mining<T>(&self, look: impl FnOnce(&Mining) -> T) -> Option<T> {
-        self.look(|serving| serving.mining.as_ref().map(look))?
+    pub(super) fn inspect_mining<T>(&self, inspect: impl FnOnce(&Mining) -> T) -> Option<T> {
+        self.inspect(|serving| serving.mining.as_ref().map(inspect))?
     }
 
     pub(super) fn stratum_addresses(&self) -> Option<Vec<SocketAddr>> {
-        self.look_mining(|mining| mining.stratum.local_addresses().to_vec())
+        self.inspect_mining(|mining| mining.stratum.local_addresses().to_vec())
     }
 }
 
@@ -99,7 +99,7 @@ pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfi
         connects_per_minute_per_ip_max: section.connects_per_minute_per_ip_max,
         reserve_for_known_percent: section.reserve_for_known_percent,
         unverified_shares_per_ip_max: section.unverified_shares_per_ip_max,
-        bans: section.bans.to_rules(),
+        bans: section.bans.to_config(),
         verification: match config.verification() {
             VerificationMode::Full => Verification::Full,
             VerificationMode::WithoutHashing => Verification::WithoutHashing,
@@ -117,7 +117,7 @@ mod tests {
     use crate::config::Config;
 
     #[test]
-    fn the_mining_server_skips_hashing_only_outside_mainnet() {
+    fn hashing_can_be_skipped_only_outside_mainnet() {
         let mainnet = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
         let devnet = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
         for (network, address, wanted) in [

@@ -58,8 +58,9 @@ impl BucketClient {
             return Err(invalid(format!("invalid bucket or prefix in {name}")));
         }
         // The library panics on values that it cannot put into a header.
-        let is_word = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_graphic());
-        if !is_word(&bucket.key_id) || !is_word(&bucket.region) {
+        let is_printable =
+            |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_graphic());
+        if !is_printable(&bucket.key_id) || !is_printable(&bucket.region) {
             return Err(invalid(format!("invalid key ID or region for {name}")));
         }
         let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
@@ -127,9 +128,9 @@ impl BucketClient {
         let found = self.find(key, self.client.get_opts(&path, options)).await?;
         let state = (found.into_stream(), self.object(key));
         let chunks = stream::try_unfold(state, |(mut chunks, object)| async move {
-            match in_time(chunks.try_next()).await {
+            match with_timeout(chunks.try_next()).await {
                 Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (chunks, object)))),
-                Err(error) => Err(failure(object, &error)),
+                Err(error) => Err(storage_error(object, &error)),
             }
         });
         Ok(chunks.boxed())
@@ -138,7 +139,7 @@ impl BucketClient {
     pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
         let path = self.path(key);
         let found = self.find(key, self.client.head(&path)).await?;
-        Ok(object_of(key, &found))
+        Ok(to_object(key, &found))
     }
 
     /// Stops soon after exceeding `OBJECTS_MAX`, which the caller reports.
@@ -154,7 +155,7 @@ impl BucketClient {
         {
             let location: &str = found.location.as_ref();
             let key = location.strip_prefix(&own).filter(|key| is_key(key));
-            objects.extend(key.map(|key| object_of(key, &found)));
+            objects.extend(key.map(|key| to_object(key, &found)));
         }
         Ok(objects)
     }
@@ -170,10 +171,10 @@ impl BucketClient {
         key: &str,
         request: impl Future<Output = object_store::Result<T>>,
     ) -> Result<T, StorageError> {
-        match in_time(request).await {
+        match with_timeout(request).await {
             Ok(found) => return Ok(found),
             Err(object_store::Error::NotFound { .. }) => {}
-            Err(error) => return Err(failure(self.object(key), &error)),
+            Err(error) => return Err(storage_error(self.object(key), &error)),
         }
         // A missing bucket and a misconfigured proxy also return 404, but cannot be listed.
         let path = self.path(key);
@@ -188,8 +189,8 @@ impl BucketClient {
         key: &str,
         request: impl Future<Output = object_store::Result<T>>,
     ) -> Result<T, StorageError> {
-        let response = in_time(request).await;
-        response.map_err(|error| failure(self.object(key), &error))
+        let response = with_timeout(request).await;
+        response.map_err(|error| storage_error(self.object(key), &error))
     }
 
     fn path(&self, key: &str) -> ObjectPath {
@@ -207,7 +208,7 @@ impl fmt::Debug for BucketClient {
     }
 }
 
-async fn in_time<T>(
+async fn with_timeout<T>(
     request: impl Future<Output = object_store::Result<T>>,
 ) -> object_store::Result<T> {
     let response = tokio::time::timeout(TIMEOUT, request).await;
@@ -224,7 +225,7 @@ async fn next_part(source: &mut File, file: &Path) -> Result<Bytes, StorageError
     Ok(part.into())
 }
 
-fn object_of(key: &str, found: &ObjectMeta) -> Object {
+fn to_object(key: &str, found: &ObjectMeta) -> Object {
     let modified = || found.last_modified.timestamp().to_string();
     Object {
         key: key.to_owned(),
@@ -234,7 +235,7 @@ fn object_of(key: &str, found: &ObjectMeta) -> Object {
 }
 
 /// Reports the innermost cause, because each of the library's layers repeats the text of the next.
-fn failure(object: String, error: &object_store::Error) -> StorageError {
+fn storage_error(object: String, error: &object_store::Error) -> StorageError {
     let mut cause: &(dyn Error + 'static) = error;
     while let Some(source) = cause.source() {
         cause = source;

@@ -29,11 +29,11 @@ impl Directory {
         let path = self.root.join(key);
         let object = path.display().to_string();
         let written = blocking(move || {
-            let draft = Draft::create(path)?;
-            io::copy(&mut content, &mut draft.file())?;
-            draft.commit()
+            let pending = PendingFile::create(path)?;
+            io::copy(&mut content, &mut pending.file())?;
+            pending.commit()
         });
-        written.await.map_err(|error| failure(object, error))
+        written.await.map_err(|error| storage_error(object, error))
     }
 
     pub(crate) async fn chunks(
@@ -60,7 +60,7 @@ impl Directory {
     pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
         let path = self.root.join(key);
         match tokio::fs::metadata(&path).await {
-            Ok(found) if found.is_file() => Ok(object_of(key.to_owned(), &found)),
+            Ok(found) if found.is_file() => Ok(to_object(key.to_owned(), &found)),
             Ok(_) => Err(classify(&path, ErrorKind::NotFound.into())),
             Err(error) => Err(classify(&path, error)),
         }
@@ -70,7 +70,7 @@ impl Directory {
         let object = self.root.join(prefix).display().to_string();
         let (root, prefix) = (self.root.clone(), prefix.to_owned());
         let listed = blocking(move || walk(&root, prefix)).await;
-        listed.map_err(|error| failure(object, error))
+        listed.map_err(|error| storage_error(object, error))
     }
 
     pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
@@ -82,12 +82,12 @@ impl Directory {
 }
 
 /// A file that is written under a temporary name and removed unless it is committed.
-pub(crate) struct Draft {
+pub(crate) struct PendingFile {
     temporary: NamedTempFile,
     path: PathBuf,
 }
 
-impl Draft {
+impl PendingFile {
     pub(crate) fn create(path: PathBuf) -> io::Result<Self> {
         create_directory(parent_of(&path))?;
         // The name begins with a dot, so a file left by a crash is never listed.
@@ -130,7 +130,7 @@ fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
             let key = joined(&prefix, &name);
             match entry.metadata() {
                 Ok(found) if found.is_dir() => pending.push(key),
-                Ok(found) if found.is_file() => objects.push(object_of(key, &found)),
+                Ok(found) if found.is_file() => objects.push(to_object(key, &found)),
                 Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
@@ -142,7 +142,7 @@ fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
     Ok(objects)
 }
 
-fn object_of(key: String, found: &Metadata) -> Object {
+fn to_object(key: String, found: &Metadata) -> Object {
     Object {
         key,
         size_bytes: found.len(),
@@ -177,11 +177,11 @@ fn classify(path: &Path, error: io::Error) -> StorageError {
     let object = path.display().to_string();
     match error.kind() {
         ErrorKind::NotFound => StorageError::Missing { object },
-        _ => failure(object, error),
+        _ => storage_error(object, error),
     }
 }
 
-fn failure(object: String, error: io::Error) -> StorageError {
+fn storage_error(object: String, error: io::Error) -> StorageError {
     let (kind, source) = (error.kind(), error.into());
     match kind {
         ErrorKind::PermissionDenied => StorageError::Denied { object, source },

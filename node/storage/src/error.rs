@@ -45,9 +45,7 @@ pub enum StorageError {
     },
     /// A key, a range or a bucket's settings are invalid.
     #[error("{problem}")]
-    Invalid {
-        problem: String,
-    },
+    Invalid { problem: String },
 }
 
 impl StorageError {

@@ -27,7 +27,7 @@ use tokio::io::AsyncWriteExt;
 
 pub use bucket::Bucket;
 use bucket::BucketClient;
-use directory::{Directory, Draft, blocking};
+use directory::{Directory, PendingFile, blocking};
 pub use error::StorageError;
 
 /// Maximum size of an object or range that is read into memory.
@@ -132,14 +132,14 @@ impl Storage {
         let failed = StorageError::file(file);
         let mut chunks = self.chunks(key, None).await?;
         let path = file.to_owned();
-        let draft = blocking(move || Draft::create(path)).await;
-        let draft = draft.map_err(failed)?;
-        let mut target = tokio::fs::File::from_std(draft.file().try_clone().map_err(failed)?);
+        let pending = blocking(move || PendingFile::create(path)).await;
+        let pending = pending.map_err(failed)?;
+        let mut target = tokio::fs::File::from_std(pending.file().try_clone().map_err(failed)?);
         while let Some(chunk) = chunks.try_next().await? {
             target.write_all(&chunk).await.map_err(failed)?;
         }
         target.flush().await.map_err(failed)?;
-        blocking(move || draft.commit()).await.map_err(failed)
+        blocking(move || pending.commit()).await.map_err(failed)
     }
 
     /// Streams an object of any size to `each`, in order.

@@ -21,7 +21,7 @@ fn bucket_at(address: SocketAddr) -> Storage {
 }
 
 /// Starts a server that sends the same response to every bodyless request.
-async fn responding(status: &str, headers: &str, body: &str) -> Storage {
+async fn mock_server(status: &str, headers: &str, body: &str) -> Storage {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let storage = bucket_at(listener.local_addr().unwrap());
     let response = format!("HTTP/1.1 {status}\r\nconnection: close\r\n{headers}\r\n{body}");
@@ -38,7 +38,7 @@ async fn responding(status: &str, headers: &str, body: &str) -> Storage {
 }
 
 #[tokio::test]
-async fn a_directory_returns_what_was_put_and_lists_no_temporary_file() {
+async fn directory_round_trips_objects_and_hides_temporary_files() {
     let root = tempfile::tempdir().unwrap();
     let storage = Storage::directory(root.path().join("new/objects"));
     assert_eq!(storage.list("").await.unwrap(), []);
@@ -76,9 +76,9 @@ async fn a_key_cannot_leave_the_directory() {
 }
 
 #[tokio::test]
-async fn a_denied_request_names_the_code_and_no_credential() {
+async fn denial_reports_error_code_without_credentials() {
     let body = "<Error><Code>InvalidAccessKeyId</Code><Id>the-key-id</Id></Error>";
-    let storage = responding("403 Forbidden", "", body).await;
+    let storage = mock_server("403 Forbidden", "", body).await;
     let listed = storage.list("").await.unwrap_err();
     for error in [listed, storage.get("a").await.unwrap_err()] {
         assert!(matches!(error, StorageError::Denied { .. }), "{error:?}");
@@ -91,7 +91,7 @@ async fn a_denied_request_names_the_code_and_no_credential() {
 #[tokio::test]
 async fn a_missing_bucket_or_a_failing_server_is_not_a_missing_object() {
     for status in ["404 Not Found", "503 Slow Down"] {
-        let storage = responding(status, "", "").await;
+        let storage = mock_server(status, "", "").await;
         let deleted = storage.delete("a").await.unwrap_err();
         for error in [deleted, storage.get("a").await.unwrap_err()] {
             assert!(matches!(error, StorageError::Unreachable { .. }), "{error}");
@@ -102,7 +102,7 @@ async fn a_missing_bucket_or_a_failing_server_is_not_a_missing_object() {
 #[tokio::test]
 async fn an_interrupted_download_leaves_no_file() {
     let headers = "content-length: 10\r\nlast-modified: Tue, 15 Nov 1994 12:45:26 GMT\r\n";
-    let storage = responding("200 OK", headers, "half").await;
+    let storage = mock_server("200 OK", headers, "half").await;
     let root = tempfile::tempdir().unwrap();
     let fetched = storage.get_to_file("a", &root.path().join("a")).await;
     assert!(matches!(fetched, Err(StorageError::Unreachable { .. })));

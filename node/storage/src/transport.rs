@@ -88,7 +88,7 @@ impl Transport {
         })?;
         match response.status() {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                let denial = denial_in(response).await;
+                let denial = read_denial(response).await;
                 return Err(HttpError::new(HttpErrorKind::Unknown, denial));
             }
             // `rclone serve s3` sends a range with status 200. The library checks the range itself.
@@ -122,7 +122,7 @@ impl HttpService for Transport {
 }
 
 /// Extracts the status and S3's error code, such as `RequestTimeTooSkewed`.
-async fn denial_in(response: Response<Incoming>) -> Denial {
+async fn read_denial(response: Response<Incoming>) -> Denial {
     let status = response.status();
     let body = Limited::new(response.into_body(), DENIAL_BYTES_MAX);
     let body = body.collect().await.map(|body| body.to_bytes());

@@ -15,7 +15,7 @@ pub(crate) mod eviction;
 pub(crate) mod ledger_bans;
 pub(crate) mod local_bans;
 pub(crate) mod malformed;
-pub(crate) mod newcomers;
+pub(crate) mod new_workers;
 pub(crate) mod reputation;
 pub(crate) mod shedding;
 
@@ -23,7 +23,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 
 /// Decrements the count for `key`, and removes the entry at zero.
-pub(crate) fn give_back<K: Hash + Eq>(counts: &mut HashMap<K, usize>, key: &K) {
+pub(crate) fn decrement<K: Hash + Eq>(counts: &mut HashMap<K, usize>, key: &K) {
     if let Some(count) = counts.get_mut(key) {
         *count -= 1;
         if *count == 0 {

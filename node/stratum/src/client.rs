@@ -16,21 +16,21 @@ use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
 use crate::dialect::json::RequestId;
-use crate::dialect::refusal::Refusal;
+use crate::dialect::rejection::RequestRejection;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
-use crate::login::gatekeeper::Pass;
-use crate::server::dismissal::Dismissal;
+use crate::login::guard::Credentials;
+use crate::server::disconnect::DisconnectSignal;
 use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
 
 /// The response to one share.
 #[derive(Debug)]
-pub struct Answer {
+pub struct ShareResponse {
     /// The ID that the share was submitted with.
     pub id: RequestId,
     /// Whether the share is credited.
-    pub result: Result<(), Refusal>,
+    pub result: Result<(), RequestRejection>,
 }
 
 /// The account to which a connection's shares are credited.
@@ -46,7 +46,7 @@ pub(crate) struct Account {
 
 /// A connection's remote address and listener, known before login.
 #[derive(Clone)]
-pub struct Visitor {
+pub struct ConnectionInfo {
     /// The miner's own address, even behind a proxy.
     pub(crate) remote: SocketAddr,
     pub(crate) is_encrypted: bool,
@@ -55,10 +55,10 @@ pub struct Visitor {
     pub(crate) ticket: Arc<Ticket>,
 }
 
-impl Visitor {
+impl ConnectionInfo {
     /// Waits until the server wants the connection closed, and returns the reason as a metric label.
-    pub async fn dismissed(&self) -> &'static str {
-        self.ticket.dismissal.wait().await.reason
+    pub async fn disconnect_requested(&self) -> &'static str {
+        self.ticket.disconnect.wait().await.reason
     }
 
     /// Returns the miner's own address, even behind a proxy.
@@ -70,14 +70,14 @@ impl Visitor {
 /// The shared state of one connection.
 pub struct Client {
     pub(crate) id: u64,
-    pub(crate) visitor: Visitor,
+    pub(crate) info: ConnectionInfo,
     /// Set together with `account`.
     pub(crate) protocol: OnceLock<Protocol>,
     pub(crate) connected_at_ms: u64,
     pub(crate) agent: OnceLock<String>,
     pub(crate) account: OnceLock<Account>,
     /// The credentials that the login was accepted with.
-    pub(crate) pass: OnceLock<Pass>,
+    pub(crate) credentials: OnceLock<Credentials>,
     /// The worker's reputation. Always set if `account` is.
     pub(crate) reputation: OnceLock<Arc<Reputation>>,
     /// Whether the connection counts as a good miner of its IP address.
@@ -98,7 +98,7 @@ pub struct Client {
     pub(crate) in_flight: AtomicUsize,
     pub(crate) seen_shares: Mutex<SeenShares>,
     pub(crate) vardiff: Mutex<Option<Vardiff>>,
-    answers: mpsc::UnboundedSender<Answer>,
+    responses: mpsc::UnboundedSender<ShareResponse>,
 }
 
 impl Client {
@@ -108,13 +108,13 @@ impl Client {
         self.id
     }
 
-    pub fn visitor(&self) -> &Visitor {
-        &self.visitor
+    pub fn info(&self) -> &ConnectionInfo {
+        &self.info
     }
 
     /// Returns the miner's own address, even behind a proxy.
     pub fn remote(&self) -> SocketAddr {
-        self.visitor.remote
+        self.info.remote
     }
 
     /// Returns whether a [`Grant`](crate::Grant) has been applied.
@@ -140,7 +140,7 @@ impl Client {
     ///
     /// Fails if the connection is authorized for a different address.
     pub fn check_sender(&self, user: &str) -> Result<Option<String>, &'static str> {
-        let check = |present| Authorizer::check_sender(user, present, &self.visitor);
+        let check = |account| Authorizer::check_sender(user, account, &self.info);
         self.account.get().map_or(Ok(None), check)
     }
 
@@ -148,18 +148,18 @@ impl Client {
     /// holds at most the shares in flight, which are limited.
     pub(crate) fn new(
         id: u64,
-        visitor: Visitor,
+        info: ConnectionInfo,
         connected_at_ms: u64,
-    ) -> (Arc<Self>, mpsc::UnboundedReceiver<Answer>) {
-        let (answers, receiver) = mpsc::unbounded_channel();
+    ) -> (Arc<Self>, mpsc::UnboundedReceiver<ShareResponse>) {
+        let (responses, receiver) = mpsc::unbounded_channel();
         let client = Self {
             id,
-            visitor,
+            info,
             protocol: OnceLock::new(),
             connected_at_ms,
             agent: OnceLock::new(),
             account: OnceLock::new(),
-            pass: OnceLock::new(),
+            credentials: OnceLock::new(),
             reputation: OnceLock::new(),
             presence: Presence::default(),
             is_known: AtomicBool::new(false),
@@ -172,15 +172,15 @@ impl Client {
             in_flight: AtomicUsize::new(0),
             seen_shares: Mutex::new(SeenShares::default()),
             vardiff: Mutex::new(None),
-            answers,
+            responses,
         };
         (Arc::new(client), receiver)
     }
 
     /// Sends a share's response to the connection task. If the task has ended, the share's outcome
     /// is unaffected.
-    pub(crate) fn answer(&self, id: RequestId, result: Result<(), Refusal>) {
-        let _ = self.answers.send(Answer { id, result });
+    pub(crate) fn respond(&self, id: RequestId, result: Result<(), RequestRejection>) {
+        let _ = self.responses.send(ShareResponse { id, result });
     }
 
     /// Returns the difficulty for a job that is being sent; `None` until the client is authorized.
@@ -214,8 +214,8 @@ impl Client {
     }
 
     /// Returns the signal that closes the connection.
-    pub(crate) fn dismissal(&self) -> &Dismissal {
-        &self.visitor.ticket.dismissal
+    pub(crate) fn disconnect_signal(&self) -> &DisconnectSignal {
+        &self.info.ticket.disconnect
     }
 
     /// Returns whether the client is trusted and has an accepted share. A known name is not enough,
@@ -242,8 +242,8 @@ impl Client {
             address: account.address.to_string(),
             worker: account.worker.to_string(),
             difficulty: self.job_difficulty.load(Ordering::Relaxed),
-            remote: self.visitor.remote,
-            is_encrypted: self.visitor.is_encrypted,
+            remote: self.info.remote,
+            is_encrypted: self.info.is_encrypted,
             protocol: self.protocol.get().copied().unwrap_or(Protocol::STRATUM),
             agent: self.agent.get().cloned().unwrap_or_default(),
             connected_at_ms: self.connected_at_ms,

@@ -10,10 +10,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::abuse::connection_limits::Place;
-use crate::client::Visitor;
+use crate::abuse::connection_limits::ConnectionPermit;
+use crate::client::ConnectionInfo;
 use crate::context::Context;
-use crate::server::arrival::Stream;
+use crate::server::handshake::Stream;
 use crate::server::listener::Protocol;
 
 /// A coin that a [`StratumServer`](crate::StratumServer) can serve.
@@ -40,19 +40,19 @@ pub trait Handler: Send + Sync {
     }
 
     /// Encodes an error for a miner that cannot be served and may not have sent anything yet.
-    fn farewell(&self, message: &str) -> BytesMut;
+    fn encode_rejection(&self, message: &str) -> BytesMut;
 
     /// Serves a connection until it closes, usually with [`Context::serve_lines`].
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()>;
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()>;
 }
 
 /// A connection that has passed the limits, its PROXY header and its TLS handshake.
-pub struct Arrival {
+pub struct IncomingConnection {
     /// The decrypted stream.
     pub stream: Stream,
-    pub visitor: Visitor,
+    pub info: ConnectionInfo,
     /// The connection's share of the connection limits.
-    pub place: Place,
+    pub permit: ConnectionPermit,
     /// The deadline for the login.
     pub hello_until: Instant,
 }

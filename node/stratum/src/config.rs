@@ -116,7 +116,7 @@ pub struct StratumConfig {
     /// Maximum number of requests per second that are read from a connection until it has an
     /// accepted share and a good reputation, after a burst of five times as many. Further requests
     /// wait in the socket.
-    pub stranger_requests_per_second: u32,
+    pub unproven_requests_per_second: u32,
     /// Maximum number of shares per connection that await a response.
     pub shares_in_flight_per_connection: usize,
     /// Maximum number of shares per IP address (or IPv6 /64) that await verification.
@@ -172,7 +172,7 @@ impl StratumConfig {
             reserve_for_known_percent: 5,
             bans: BanConfig::default(),
             requests_before_authorization_max: 32,
-            stranger_requests_per_second: 10,
+            unproven_requests_per_second: 10,
             shares_in_flight_per_connection: 64,
             unverified_shares_per_ip_max: 512,
             verification_queue_max: 2_048,
@@ -245,7 +245,7 @@ impl StratumConfig {
             ("connections_per_network_max", self.connections_per_network_max as u64),
             ("connects_per_minute_per_ip_max", self.connects_per_minute_per_ip_max.into()),
             ("requests_before_authorization_max", self.requests_before_authorization_max.into()),
-            ("stranger_requests_per_second", self.stranger_requests_per_second.into()),
+            ("unproven_requests_per_second", self.unproven_requests_per_second.into()),
             ("shares_in_flight_per_connection", self.shares_in_flight_per_connection as u64),
             ("unverified_shares_per_ip_max", self.unverified_shares_per_ip_max as u64),
             ("bans.window_ms", self.bans.window_ms),
@@ -281,7 +281,7 @@ impl StratumConfig {
     }
 
     /// Returns the number of connections above which only known workers are admitted.
-    pub(crate) fn connections_for_all(&self) -> usize {
+    pub(crate) fn unreserved_connections(&self) -> usize {
         let percent = self.reserve_for_known_percent as usize;
         // Divide first to avoid overflow. The reserve is rounded down, so it can be 0 below 100
         // connections.
@@ -291,9 +291,9 @@ impl StratumConfig {
     }
 
     /// Returns the time within which a miner must log in.
-    pub(crate) fn hello(&self, protocol_max: Option<Duration>) -> Duration {
-        let hello = Duration::from_millis(self.hello_timeout_ms);
-        protocol_max.map_or(hello, |most| hello.min(most))
+    pub(crate) fn hello_timeout(&self, protocol_max: Option<Duration>) -> Duration {
+        let hello_timeout = Duration::from_millis(self.hello_timeout_ms);
+        protocol_max.map_or(hello_timeout, |max| hello_timeout.min(max))
     }
 
     pub(crate) fn no_quorum_wait(&self) -> Duration {
@@ -309,14 +309,14 @@ mod tests {
     fn a_protocol_can_shorten_the_hello_timeout_but_not_extend_it() {
         let mut config = StratumConfig::new(Vec::new());
         let five = Some(Duration::from_secs(5));
-        assert_eq!(config.hello(None).as_secs(), 20);
-        assert_eq!(config.hello(five).as_secs(), 5);
+        assert_eq!(config.hello_timeout(None).as_secs(), 20);
+        assert_eq!(config.hello_timeout(five).as_secs(), 5);
         config.hello_timeout_ms = 3_000;
-        assert_eq!(config.hello(five).as_secs(), 3);
+        assert_eq!(config.hello_timeout(five).as_secs(), 3);
     }
 
     #[test]
-    fn defaults_are_valid_and_a_bad_value_is_named() {
+    fn defaults_are_valid_and_errors_name_the_invalid_setting() {
         let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
         config.check().unwrap();
 
@@ -328,11 +328,13 @@ mod tests {
         assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
         assert!(problem(|bad| bad.listeners.clear()).contains("listeners"));
         assert!(problem(|bad| bad.verifier_threads = 0).contains("verifier_threads"));
-        let of_percent = problem(|bad| bad.bans.bad_percent = 101);
-        assert!(of_percent.contains("bans.invalid_percent") && of_percent.contains("at most 100"));
-        let of_tls = problem(|bad| bad.listeners[0].encryption = Encryption::Both);
-        assert!(of_tls.contains("127.0.0.1:0") && of_tls.contains("certificate"));
-        let of_port = problem(|bad| bad.listeners[0].starting_difficulty = Some(1));
-        assert!(of_port.contains("between 100"));
+        let percent_error = problem(|bad| bad.bans.bad_percent = 101);
+        assert!(
+            percent_error.contains("bans.invalid_percent") && percent_error.contains("at most 100")
+        );
+        let tls_error = problem(|bad| bad.listeners[0].encryption = Encryption::Both);
+        assert!(tls_error.contains("127.0.0.1:0") && tls_error.contains("certificate"));
+        let port_error = problem(|bad| bad.listeners[0].starting_difficulty = Some(1));
+        assert!(port_error.contains("between 100"));
     }
 }

@@ -11,12 +11,12 @@ use raftpool_ledger::command::RejectReason;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use crate::abuse::connection_limits::Place;
-use crate::client::{Client, Visitor};
+use crate::abuse::connection_limits::ConnectionPermit;
+use crate::client::{Client, ConnectionInfo};
 use crate::coin::Coin;
-use crate::dialect::refusal::{Refusal, RefusalKind};
+use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::authorize::Grant;
-use crate::share::answers::low_difficulty;
+use crate::share::responder::low_difficulty_message;
 use crate::share::verify::{Task, Validator, Verifier};
 use crate::shared::Shared;
 
@@ -76,10 +76,10 @@ impl<C: Coin> Context<C> {
         user: &str,
         worker: Option<&str>,
         password: Option<&str>,
-        visitor: &Visitor,
-    ) -> Result<Grant, Refusal> {
+        info: &ConnectionInfo,
+    ) -> Result<Grant, RequestRejection> {
         let authorizer = &self.shared.authorizer;
-        authorizer.authorize(user, worker, password, visitor)
+        authorizer.authorize(user, worker, password, info)
     }
 
     /// Checks a further login of an authorized client, as proxies send for each of their workers. Returns
@@ -90,14 +90,14 @@ impl<C: Coin> Context<C> {
         worker: Option<&str>,
         password: Option<&str>,
         client: &Client,
-    ) -> Option<Result<Vec<String>, Refusal>> {
-        let (authorizer, present) = (&self.shared.authorizer, client.account.get()?);
-        Some(authorizer.authorize_again(user, worker, password, client, present))
+    ) -> Option<Result<Vec<String>, RequestRejection>> {
+        let (authorizer, account) = (&self.shared.authorizer, client.account.get()?);
+        Some(authorizer.authorize_again(user, worker, password, client, account))
     }
 
     /// Counts an unauthorized request. Returns `false` if its IP address has sent too many.
     pub fn allows_request(&self, remote: SocketAddr) -> bool {
-        self.shared.limits.may_ask(remote.ip())
+        self.shared.limits.allows_request(remote.ip())
     }
 
     /// Returns the maximum number of requests that a connection may send before it is authorized.
@@ -111,19 +111,19 @@ impl<C: Coin> Context<C> {
     }
 
     /// Counts and logs a rejected login. Returns `true` if its IP address has had too many.
-    pub fn note_rejected_login(&self, remote: SocketAddr, refusal: &Refusal) -> bool {
-        self.shared.gatekeeper.note_refusal(remote, refusal)
+    pub fn note_rejected_login(&self, remote: SocketAddr, rejection: &RequestRejection) -> bool {
+        self.shared.guard.note_rejected_login(remote, rejection)
     }
 
     /// Counts and logs a rejected request that is neither a login nor a share.
-    pub fn note_rejected_request(&self, remote: SocketAddr, kind: RefusalKind, detail: &str) {
-        let gatekeeper = &self.shared.gatekeeper;
-        gatekeeper.note_refused_request(remote, kind, detail);
+    pub fn note_rejected_request(&self, remote: SocketAddr, kind: RejectionKind, detail: &str) {
+        let guard = &self.shared.guard;
+        guard.note_rejected_request(remote, kind, detail);
     }
 
     /// Logs a remark about a login, for a protocol that cannot show it to the miner.
     pub fn note_remark(&self, remote: SocketAddr, remark: &str) {
-        self.shared.gatekeeper.note_remark(remote, remark);
+        self.shared.guard.note_remark(remote, remark);
     }
 }
 
@@ -131,8 +131,8 @@ impl<C: Coin> Context<C> {
 /// returns the response for the protocol to write.
 impl<C: Coin> Context<C> {
     /// Rejects a share. A malformed, duplicate or low-difficulty one counts toward a ban.
-    pub fn reject(&self, client: &Client, reason: RejectReason, message: &str) -> Refusal {
-        self.shared.answers.refusal(client, reason, message)
+    pub fn reject(&self, client: &Client, reason: RejectReason, message: &str) -> RequestRejection {
+        self.shared.responder.rejection(client, reason, message)
     }
 
     /// Rejects a share without counting it toward a ban, whatever the reason.
@@ -141,25 +141,25 @@ impl<C: Coin> Context<C> {
         client: &Client,
         reason: RejectReason,
         message: &str,
-    ) -> Refusal {
-        let answers = &self.shared.answers;
-        answers.refusal_without_fault(client, reason, message)
+    ) -> RequestRejection {
+        let responder = &self.shared.responder;
+        responder.rejection_without_fault(client, reason, message)
     }
 
     /// Rejects a share whose claimed hash does not meet `difficulty`.
-    pub fn reject_low_difficulty(&self, client: &Client, difficulty: u64) -> Refusal {
-        let message = low_difficulty(difficulty);
+    pub fn reject_low_difficulty(&self, client: &Client, difficulty: u64) -> RequestRejection {
+        let message = low_difficulty_message(difficulty);
         self.reject(client, RejectReason::LowDifficulty, &message)
     }
 
     /// Rejects a share for a job that was not sent over this connection.
-    pub fn reject_unknown_job(&self, client: &Client) -> Refusal {
-        self.shared.answers.unknown_job(client)
+    pub fn reject_unknown_job(&self, client: &Client) -> RequestRejection {
+        self.shared.responder.unknown_job(client)
     }
 
     /// Rejects a share for a job that was sent, but is no longer known.
-    pub fn reject_expired_job(&self, client: &Client, heights_late_min: u64) -> Refusal {
-        self.shared.answers.too_old(client, heights_late_min)
+    pub fn reject_expired_job(&self, client: &Client, heights_late_min: u64) -> RequestRejection {
+        self.shared.responder.too_old(client, heights_late_min)
     }
 }
 
@@ -174,19 +174,19 @@ impl<C: Coin> Context<C> {
         &self,
         remote: SocketAddr,
         is_encrypted: bool,
-    ) -> Result<(Visitor, Place), String> {
+    ) -> Result<(ConnectionInfo, ConnectionPermit), String> {
         let admitted = self.shared.limits.admit_from(remote.ip());
-        let place = admitted.map_err(|refused| {
-            self.shared.count_refused(remote, refused);
-            refused.message()
+        let permit = admitted.map_err(|rejection| {
+            self.shared.count_rejected(remote, rejection);
+            rejection.message()
         })?;
-        let visitor = Visitor {
+        let info = ConnectionInfo {
             remote,
             is_encrypted,
             port_options: Arc::default(),
-            ticket: place.ticket().clone(),
+            ticket: permit.ticket().clone(),
         };
-        Ok((visitor, place))
+        Ok((info, permit))
     }
 
     /// Counts a connection that ended before it reached [`Self::serve`]; `reason` is a metric label.

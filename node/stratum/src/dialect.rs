@@ -4,7 +4,7 @@
 pub(crate) mod json;
 pub(crate) mod lines;
 pub(crate) mod paced_lines;
-pub(crate) mod refusal;
+pub(crate) mod rejection;
 
 use std::future::Future;
 use std::io;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use crate::client::Answer;
+use crate::client::ShareResponse;
 use crate::coin::Coin;
 use crate::context::Context;
 
@@ -47,10 +47,10 @@ pub trait Dialect<C: Coin>: Send {
     /// Waits for the next input. Must be cancel safe.
     fn read(&mut self) -> impl Future<Output = Self::Input> + Send;
 
-    fn take(&mut self, input: Self::Input, context: &Context<C>) -> Next;
+    fn handle_input(&mut self, input: Self::Input, context: &Context<C>) -> Next;
 
     /// Writes the response to a share.
-    fn answer(&mut self, answer: Answer);
+    fn response(&mut self, response: ShareResponse);
 
     /// Writes a job.
     fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>);
@@ -68,7 +68,7 @@ pub trait Dialect<C: Coin>: Send {
     fn ping(&mut self);
 
     /// Writes the reason why the connection is about to be closed.
-    fn last_word(&mut self, message: &str);
+    fn close_message(&mut self, message: &str);
 
     /// Returns the time at which delayed output is due.
     fn due(&self) -> Option<Instant> {

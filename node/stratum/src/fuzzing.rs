@@ -16,17 +16,17 @@ use tokio::io::{AsyncRead, Empty, ReadBuf, empty};
 use tokio::sync::mpsc;
 
 use crate::abuse::eviction::Ticket;
-use crate::dialect::lines::{Lines, Unread, next_line, reader};
+use crate::dialect::lines::{Lines, ReadError, next_line, reader};
 use crate::server::proxy_header as introduction;
-use crate::{Answer, Client, Coin, Context, LineSession, Next, Visitor};
+use crate::{Client, Coin, ConnectionInfo, Context, LineSession, Next, ShareResponse};
 
 /// Maximum line length in the `lines` target.
 const LINE_BYTES_MAX: usize = 256;
 
 /// A reader that returns its bytes in chunks, like a network.
-struct Pieces(VecDeque<Vec<u8>>);
+struct ChunkedReader(VecDeque<Vec<u8>>);
 
-impl AsyncRead for Pieces {
+impl AsyncRead for ChunkedReader {
     fn poll_read(
         mut self: Pin<&mut Self>,
         _: &mut task::Context<'_>,
@@ -46,7 +46,7 @@ impl AsyncRead for Pieces {
 
 /// Reads lines as a connection does, until the first error.
 fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
-    let mut reader = reader(Pieces(pieces), LINE_BYTES_MAX, 16);
+    let mut reader = reader(ChunkedReader(pieces), LINE_BYTES_MAX, 16);
     let mut lines = Vec::new();
     loop {
         let next = next_line(&mut reader).now_or_never();
@@ -55,9 +55,9 @@ fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
                 assert!(line.chars().count() <= LINE_BYTES_MAX && !line.contains('\n'));
                 lines.push(line);
             }
-            Err(Unread::TooLong) => return (lines, "oversized"),
-            Err(Unread::Binary) => return (lines, "binary"),
-            Err(Unread::Ended) => return (lines, "end"),
+            Err(ReadError::TooLong) => return (lines, "oversized"),
+            Err(ReadError::Binary) => return (lines, "binary"),
+            Err(ReadError::Ended) => return (lines, "end"),
         }
     }
 }
@@ -105,29 +105,29 @@ pub fn proxy_header(data: &[u8]) -> String {
 /// A client without a socket.
 pub struct DetachedClient {
     pub client: Arc<Client>,
-    answers: mpsc::UnboundedReceiver<Answer>,
+    responses: mpsc::UnboundedReceiver<ShareResponse>,
 }
 
 impl DetachedClient {
     pub fn new<C: Coin>(context: &Context<C>) -> Self {
-        let visitor = Visitor {
+        let info = ConnectionInfo {
             remote: SocketAddr::from(([127, 0, 0, 1], 1)),
             is_encrypted: false,
             port_options: Arc::default(),
             ticket: Ticket::new(u64::MAX, context.shared.limits.clone()),
         };
-        let (client, answers) = Client::new(context.unique_number(), visitor, 1);
-        Self { client, answers }
+        let (client, responses) = Client::new(context.unique_number(), info, 1);
+        Self { client, responses }
     }
 
     /// Waits for the response to a pending share; `None` if no share is pending.
-    pub async fn next_answer(&mut self) -> Option<Answer> {
+    pub async fn next_response(&mut self) -> Option<ShareResponse> {
         if self.client.shares_in_flight() == 0 {
             return None;
         }
-        let answer = self.answers.recv().await.expect("the miner is alive");
+        let response = self.responses.recv().await.expect("the miner is alive");
         self.client.in_flight.fetch_sub(1, Ordering::Relaxed);
-        Some(answer)
+        Some(response)
     }
 }
 
@@ -147,8 +147,8 @@ impl<C: Coin> DetachedLines<C> {
         self.0.line(line, context)
     }
 
-    pub fn answer(&mut self, answer: Answer) {
-        self.0.session.answer(answer, &mut self.0.out);
+    pub fn response(&mut self, response: ShareResponse) {
+        self.0.session.response(response, &mut self.0.out);
     }
 
     pub fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>) {

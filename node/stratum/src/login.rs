@@ -5,11 +5,13 @@
 
 pub(crate) mod authorize;
 pub(crate) mod difficulty_text;
-pub(crate) mod gatekeeper;
+pub(crate) mod guard;
 pub(crate) mod referral;
 pub(crate) mod username;
 pub(crate) mod worker_name;
 
 pub use difficulty_text::read as read_difficulty;
-pub use username::{DEFAULT_WORKER, Login, is_between_parts, is_difficulty, parse, split_scheme};
+pub use username::{
+    DEFAULT_WORKER, Login, is_difficulty, is_password_separator, parse, split_scheme,
+};
 pub use worker_name::worker_name;

@@ -7,7 +7,7 @@ use prometheus::{
     Gauge, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
     Registry, Result, core::Collector,
 };
-use raftpool_ledger::view::{LATENESS_CLASSES, lateness_class};
+use raftpool_ledger::view::{DELAY_CLASSES, delay_class};
 
 /// Histogram buckets from 0.1 ms to 10 s.
 const SECONDS: [f64; 14] =
@@ -22,21 +22,21 @@ pub(crate) struct Metrics {
     pub(crate) connections: IntGauge,
     pub(crate) workers: IntGauge,
     /// Labeled by protection: `plain` or `tls`.
-    pub(crate) arrivals: ByLabel,
+    pub(crate) handshakes: ByLabel,
     pub(crate) certificate_expires: IntGauge,
     /// Labeled by the reason for the rejection.
-    pub(crate) connections_refused: ByLabel,
+    pub(crate) connections_rejected: ByLabel,
     pub(crate) abuse: AbuseMetrics,
     /// Labeled by the reason for the disconnect.
     pub(crate) disconnects: ByLabel,
     /// Logins rejected for a missing or invalid token, labeled by reason.
-    pub(crate) tokens_refused: ByLabel,
+    pub(crate) tokens_rejected: ByLabel,
     /// Labeled by result: `accepted` or the reason for the rejection.
     pub(crate) shares: ByLabel,
     pub(crate) accepted_work: IntCounter,
-    pub(crate) accepted_by_lateness: ByLateness,
-    pub(crate) accepted_work_by_lateness: ByLateness,
-    pub(crate) stale_by_lateness: ByLateness,
+    pub(crate) accepted_by_delay: ByDelay,
+    pub(crate) accepted_work_by_delay: ByDelay,
+    pub(crate) stale_by_delay: ByDelay,
     pub(crate) verification_queue: IntGauge,
     pub(crate) verification_wait: Histogram,
     pub(crate) hash_time: Histogram,
@@ -57,11 +57,11 @@ pub(crate) struct Metrics {
 impl Metrics {
     #[allow(clippy::too_many_lines, reason = "a table with one entry per metric")]
     pub(crate) fn register(registry: &Registry) -> Result<Self> {
-        let new = Register(registry);
+        let new = Registrar(registry);
         Ok(Self {
             connections: new.gauge("connections", "Open miner connections.")?,
             workers: new.gauge("workers", "Open connections with an authorized worker.")?,
-            arrivals: new.counters(
+            handshakes: new.counters(
                 "arrivals_total",
                 "Connections that completed setup and were ready for their first message.",
                 "protection",
@@ -71,14 +71,14 @@ impl Metrics {
                 "Expiry time of the stratum TLS certificate as a Unix timestamp; 0 if there is \
                  none.",
             )?,
-            connections_refused: new.counters(
+            connections_rejected: new.counters(
                 "connections_refused_total",
                 "Connections rejected.",
                 "reason",
             )?,
             abuse: AbuseMetrics::register(&new)?,
             disconnects: new.counters("disconnects_total", "Connections closed.", "reason")?,
-            tokens_refused: new.counters(
+            tokens_rejected: new.counters(
                 "tokens_refused_total",
                 "Logins rejected because of a missing or invalid token.",
                 "reason",
@@ -86,15 +86,15 @@ impl Metrics {
             shares: new.counters("shares_total", "Shares that received a response.", "result")?,
             accepted_work: new
                 .counter("accepted_work_total", "Work of accepted shares, in hashes.")?,
-            accepted_by_lateness: new.by_lateness(
+            accepted_by_delay: new.by_delay(
                 "accepted_shares_by_lateness_total",
                 "Accepted shares, by lateness in block heights.",
             )?,
-            accepted_work_by_lateness: new.by_lateness(
+            accepted_work_by_delay: new.by_delay(
                 "accepted_work_by_lateness_total",
                 "Work of accepted shares in hashes, by lateness in block heights.",
             )?,
-            stale_by_lateness: new.by_lateness(
+            stale_by_delay: new.by_delay(
                 "stale_shares_by_lateness_total",
                 "Shares rejected as stale, by lateness in block heights.",
             )?,
@@ -150,11 +150,11 @@ impl ByLabel {
 
 /// One counter for each class of delay, in block heights.
 #[derive(Clone)]
-pub(crate) struct ByLateness(Arc<[IntCounter; LATENESS_CLASSES.len()]>);
+pub(crate) struct ByDelay(Arc<[IntCounter; DELAY_CLASSES.len()]>);
 
-impl ByLateness {
+impl ByDelay {
     pub(crate) fn of(&self, heights_late: u64) -> &IntCounter {
-        &self.0[lateness_class(heights_late)]
+        &self.0[delay_class(heights_late)]
     }
 }
 
@@ -162,42 +162,42 @@ impl ByLateness {
 #[derive(Clone)]
 pub(crate) struct AbuseMetrics {
     /// Rejected requests other than shares, labeled by reason.
-    pub(crate) refusals: ByLabel,
-    pub(crate) newcomers: IntGauge,
+    pub(crate) rejections: ByLabel,
+    pub(crate) new_workers: IntGauge,
     /// Labeled by kind: `worker` or `ip`.
-    pub(crate) bans_made: ByLabel,
+    pub(crate) bans_issued: ByLabel,
     /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans_lifted: ByLabel,
     /// Labeled by kind: `worker` or `ip`.
-    pub(crate) banned_refusals: ByLabel,
+    pub(crate) banned_rejections: ByLabel,
     /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans: IntGaugeVec,
     /// Labeled by the exhausted resource, or by the rank of the evicted connection.
     pub(crate) shed: ByLabel,
     /// Labeled by the limit that was reached: `connection`, `ip` or `node`; or `hasher` if the
     /// hasher is unavailable.
-    pub(crate) verification_refused: ByLabel,
+    pub(crate) verification_rejected: ByLabel,
 }
 
 impl AbuseMetrics {
-    fn register(new: &Register<'_>) -> Result<Self> {
+    fn register(new: &Registrar<'_>) -> Result<Self> {
         Ok(Self {
-            refusals: new.counters(
+            rejections: new.counters(
                 "refusals_total",
                 "Rejected requests other than shares, such as authorizations and subscriptions.",
                 "reason",
             )?,
-            newcomers: new.gauge(
+            new_workers: new.gauge(
                 "refused_newcomers",
                 "Workers without a ledger record whose rejections are tracked in memory.",
             )?,
-            bans_made: new.counters("bans_total", "Bans issued by this node.", "kind")?,
+            bans_issued: new.counters("bans_total", "Bans issued by this node.", "kind")?,
             bans_lifted: new.counters(
                 "bans_lifted_total",
                 "Bans known to this node that were lifted before they expired.",
                 "kind",
             )?,
-            banned_refusals: new.counters(
+            banned_rejections: new.counters(
                 "banned_refusals_total",
                 "Attempts rejected because the worker or IP address is banned.",
                 "kind",
@@ -212,7 +212,7 @@ impl AbuseMetrics {
                 "Workers and connections rejected or evicted to keep capacity for active workers.",
                 "reason",
             )?,
-            verification_refused: new.counters(
+            verification_rejected: new.counters(
                 "verification_refused_total",
                 "Shares rejected without verification, by the limit that was reached.",
                 "bound",
@@ -230,8 +230,8 @@ pub(crate) struct LoadMetrics {
 }
 
 impl LoadMetrics {
-    fn register(new: &Register<'_>) -> Result<Self> {
-        let gauge = |name, help| new.keep(Gauge::with_opts(options(name, help))?);
+    fn register(new: &Registrar<'_>) -> Result<Self> {
+        let gauge = |name, help| new.register(Gauge::with_opts(options(name, help))?);
         Ok(Self {
             capacity: gauge(
                 "verification_capacity",
@@ -249,30 +249,30 @@ impl LoadMetrics {
     }
 }
 
-struct Register<'a>(&'a Registry);
+struct Registrar<'a>(&'a Registry);
 
-impl Register<'_> {
+impl Registrar<'_> {
     fn gauge(&self, name: &str, help: &str) -> Result<IntGauge> {
-        self.keep(IntGauge::with_opts(options(name, help))?)
+        self.register(IntGauge::with_opts(options(name, help))?)
     }
 
     fn counter(&self, name: &str, help: &str) -> Result<IntCounter> {
-        self.keep(IntCounter::with_opts(options(name, help))?)
+        self.register(IntCounter::with_opts(options(name, help))?)
     }
 
     fn counters(&self, name: &str, help: &str, label: &str) -> Result<ByLabel> {
         let counters = IntCounterVec::new(options(name, help), &[label])?;
-        self.keep(counters).map(ByLabel)
+        self.register(counters).map(ByLabel)
     }
 
-    fn by_lateness(&self, name: &str, help: &str) -> Result<ByLateness> {
+    fn by_delay(&self, name: &str, help: &str) -> Result<ByDelay> {
         let counters = self.counters(name, help, "heights_late")?;
         let of_class = |class| counters.of(class);
-        Ok(ByLateness(Arc::new(LATENESS_CLASSES.map(of_class))))
+        Ok(ByDelay(Arc::new(DELAY_CLASSES.map(of_class))))
     }
 
     fn gauges(&self, name: &str, help: &str, label: &str) -> Result<IntGaugeVec> {
-        self.keep(IntGaugeVec::new(options(name, help), &[label])?)
+        self.register(IntGaugeVec::new(options(name, help), &[label])?)
     }
 
     fn seconds(&self, name: &str, help: &str) -> Result<Histogram> {
@@ -281,17 +281,17 @@ impl Register<'_> {
 
     fn histogram(&self, name: &str, help: &str, buckets: Vec<f64>) -> Result<Histogram> {
         let options = HistogramOpts::from(options(name, help)).buckets(buckets);
-        self.keep(Histogram::with_opts(options)?)
+        self.register(Histogram::with_opts(options)?)
     }
 
-    fn keep<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C> {
+    fn register<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C> {
         self.0.register(Box::new(metric.clone()))?;
         Ok(metric)
     }
 }
 
 /// Converts a count to a gauge value, saturating.
-pub(crate) fn level(count: usize) -> i64 {
+pub(crate) fn gauge_value(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 

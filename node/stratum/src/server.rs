@@ -5,23 +5,23 @@
 //! served by its own task (`serve`, `connection`).
 
 mod accept;
-pub(crate) mod arrival;
 pub(crate) mod certificate;
 pub(crate) mod connected_workers;
 pub(crate) mod connection;
-pub(crate) mod dismissal;
-mod exit;
-pub(crate) mod farewells;
+pub(crate) mod disconnect;
+mod drain;
+pub(crate) mod handshake;
 pub(crate) mod listener;
 pub(crate) mod proxy_header;
 mod regulation;
+pub(crate) mod rejection_limiter;
 mod serve;
 mod start;
 mod tokens;
 mod upkeep;
 
-pub use exit::MinersExit;
-pub use start::{NodeIdentity, StratumParts};
+pub use drain::DrainHandle;
+pub use start::{NodeIdentity, StratumDeps};
 
 use std::any::Any;
 use std::net::SocketAddr;
@@ -32,8 +32,8 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-use crate::abuse::local_bans::{LocalBan, LocalBanOf};
-use crate::abuse::newcomers::RefusedWorker;
+use crate::abuse::local_bans::{LocalBan, LocalBanTarget};
+use crate::abuse::new_workers::WorkerRejections;
 use crate::client::SessionSnapshot;
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
@@ -85,8 +85,8 @@ impl StratumServer {
     }
 
     /// Lifts a local ban and returns whether it existed. A ban in the ledger must be lifted there.
-    pub fn lift_local_ban(&self, who: &LocalBanOf) -> bool {
-        self.shared.bans.lift(who)
+    pub fn lift_local_ban(&self, target: &LocalBanTarget) -> bool {
+        self.shared.bans.lift(target)
     }
 
     /// Returns all authorized sessions, in connection order.
@@ -103,8 +103,8 @@ impl StratumServer {
 
     /// Returns this node's rejections for a miner's workers that are not in the ledger: the shares
     /// of workers without an accepted share, and the logins of any worker.
-    pub fn refused_workers_of(&self, address: &str) -> Vec<RefusedWorker> {
-        self.shared.newcomers.of(address)
+    pub fn worker_rejections(&self, address: &str) -> Vec<WorkerRejections> {
+        self.shared.new_workers.of(address)
     }
 
     /// Stops accepting connections and shares, responds to pending shares for up to `drain_ms`, and

@@ -5,12 +5,12 @@
 //! sends the result. A share that is dropped on the way sends an error response from its
 //! destructor.
 
-pub(crate) mod answers;
 pub(crate) mod blocks;
 pub(crate) mod credit;
 mod fair_queue;
 pub(crate) mod proposer;
 pub(crate) mod reports;
+pub(crate) mod responder;
 pub(crate) mod submit;
 pub(crate) mod verify;
 
@@ -25,9 +25,9 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::source_of;
 use crate::client::Client;
 use crate::dialect::json::RequestId;
-use crate::dialect::refusal::Refusal;
-use answers::Answers;
+use crate::dialect::rejection::RequestRejection;
 use fair_queue::Lane;
+use responder::Responder;
 use submit::{SeenShares, ShareKey};
 
 /// Error message for a share that was dropped in the pipeline.
@@ -39,7 +39,7 @@ const LOST: &str = "internal pool error, the share may not count";
 /// until then.
 pub(crate) struct Share {
     pub(crate) client: Arc<Client>,
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) responder: Arc<Responder>,
     /// `None` once the response has been sent.
     pub(crate) id: Option<RequestId>,
     pub(crate) job: Arc<dyn Job>,
@@ -59,7 +59,7 @@ impl Share {
     fn lane(&self) -> Lane {
         Lane {
             connection: self.client.id,
-            source: source_of(self.client.visitor.remote.ip()),
+            source: source_of(self.client.info.remote.ip()),
             is_trusted: self.client.is_trusted(),
             is_proven: self.client.is_proven(),
         }
@@ -69,7 +69,7 @@ impl Share {
     /// happen at this stage.
     fn command(&self) -> Option<ShareCommand> {
         let account = self.client.account.get()?;
-        let port_options = &self.client.visitor.port_options;
+        let port_options = &self.client.info.port_options;
         // After the first accepted share, the ledger would ignore the code.
         let referral_code = account.referral_code.as_deref();
         let referral_code =
@@ -93,9 +93,9 @@ impl Share {
         self.client.seen_shares.lock()
     }
 
-    fn answer(&mut self, result: Result<(), Refusal>) {
+    fn respond(&mut self, result: Result<(), RequestRejection>) {
         if let Some(id) = self.id.take() {
-            self.client.answer(id, result);
+            self.client.respond(id, result);
         }
     }
 }
@@ -103,10 +103,10 @@ impl Share {
 impl Drop for Share {
     fn drop(&mut self) {
         if self.id.is_some() {
-            self.seen_shares().lose(self.key);
-            let (answers, reason) = (self.answers.clone(), RejectReason::Overloaded);
-            let refusal = answers.refusal_without_fault(&self.client, reason, LOST);
-            self.answer(Err(refusal));
+            self.seen_shares().mark_lost(self.key);
+            let (responder, reason) = (self.responder.clone(), RejectReason::Overloaded);
+            let rejection = responder.rejection_without_fault(&self.client, reason, LOST);
+            self.respond(Err(rejection));
         }
     }
 }
@@ -117,14 +117,14 @@ mod tests {
 
     use super::*;
     use crate::share::submit::ShareResult;
-    use crate::share::verify::{Bounds, Verifier, Verify};
+    use crate::share::verify::{QueueLimits, Verifier, VerifyFactory};
     use crate::testing;
 
     #[tokio::test]
-    async fn a_share_that_made_its_verifier_panic_is_answered_and_gives_its_place_back() {
+    async fn share_that_panics_the_verifier_gets_a_response_and_is_released() {
         let (_server, context) = testing::server().await;
-        let (client, mut answers) = testing::client(&context);
-        let verify: Verify<Share> = Arc::new(|| {
+        let (client, mut responder) = testing::client(&context);
+        let verify: VerifyFactory<Share> = Arc::new(|| {
             Box::new(|share: Share| {
                 let is_second = share.difficulty == 2;
                 if is_second {
@@ -133,9 +133,9 @@ mod tests {
                 panic!("made to panic by the test");
             })
         });
-        let bounds = Bounds { queue_max: 10, per_source_max: 10 };
+        let limits = QueueLimits { queue_max: 10, per_source_max: 10 };
         let metrics = context.shared.metrics.clone();
-        let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
+        let verifier = Verifier::start(1, limits, metrics, Arc::default(), verify).unwrap();
         // The first share may be resubmitted; the second was about to be credited.
         for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
             let mut share = testing::task(&context, &client, nonce).share;
@@ -143,10 +143,10 @@ mod tests {
             let key = share.key;
             share.seen_shares().begin(key);
             assert!(verifier.push(share.lane(), share).is_none());
-            let answer = tokio::time::timeout(Duration::from_secs(20), answers.recv());
-            let answer = answer.await.unwrap().unwrap();
-            assert_eq!(answer.result.unwrap_err().message, LOST);
-            assert!(!client.seen_shares.lock().is_under_way(key));
+            let respond = tokio::time::timeout(Duration::from_secs(20), responder.recv());
+            let respond = respond.await.unwrap().unwrap();
+            assert_eq!(respond.result.unwrap_err().message, LOST);
+            assert!(!client.seen_shares.lock().is_in_flight(key));
             assert_eq!(client.seen_shares.lock().find(key), remembered);
         }
         assert_eq!(context.shared.metrics.shares.of("overloaded").get(), 2);

@@ -11,17 +11,17 @@ use tokio_util::task::TaskTracker;
 
 use crate::abuse::bans::Bans;
 use crate::abuse::connection_limits::ConnectionLimits;
-use crate::abuse::newcomers::Newcomers;
+use crate::abuse::new_workers::NewWorkers;
 use crate::client::Client;
 use crate::difficulty::load::ShortestInterval;
 use crate::login::authorize::Authorizer;
-use crate::login::gatekeeper::Gatekeeper;
+use crate::login::guard::LoginGuard;
 use crate::metrics::Metrics;
 use crate::server::connected_workers::ConnectedWorkers;
-use crate::server::connection::Times;
-use crate::server::farewells::Farewells;
-use crate::share::answers::Answers;
+use crate::server::connection::Timeouts;
+use crate::server::rejection_limiter::RejectionLimiter;
 use crate::share::reports::Reports;
+use crate::share::responder::Responder;
 
 /// The server's components, each held once. They reference each other only where necessary.
 pub(crate) struct Shared {
@@ -39,18 +39,18 @@ pub(crate) struct Shared {
     pub(crate) clients: Mutex<HashMap<u64, Arc<Client>>>,
     pub(crate) connected_workers: Arc<ConnectedWorkers>,
     pub(crate) limits: Arc<ConnectionLimits>,
-    pub(crate) farewells: Farewells,
+    pub(crate) rejection_limiter: RejectionLimiter,
 
     pub(crate) authorizer: Authorizer,
-    pub(crate) gatekeeper: Arc<Gatekeeper>,
+    pub(crate) guard: Arc<LoginGuard>,
     pub(crate) bans: Arc<Bans>,
-    pub(crate) newcomers: Arc<Newcomers>,
+    pub(crate) new_workers: Arc<NewWorkers>,
 
     pub(crate) shortest_interval: ShortestInterval,
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) responder: Arc<Responder>,
     pub(crate) reports: Arc<Reports>,
 
-    pub(crate) times: Times,
+    pub(crate) timeouts: Timeouts,
     pub(crate) login_timed_out: &'static str,
     pub(crate) line_bytes_max: usize,
     pub(crate) malformed_lines_max: u32,

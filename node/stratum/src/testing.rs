@@ -15,19 +15,19 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::eviction::Ticket;
-use crate::client::{Answer, Client, Visitor};
+use crate::client::{Client, ConnectionInfo, ShareResponse};
 use crate::config::StratumConfig;
 use crate::context::Context;
 use crate::dialect::json::RequestId;
 use crate::metrics::Metrics;
-use crate::server::{NodeIdentity, StratumParts, StratumServer};
+use crate::server::{NodeIdentity, StratumDeps, StratumServer};
 use crate::share::Share;
 use crate::share::submit::ShareKey;
 use crate::share::verify::Task;
 
-pub(crate) struct Still;
+pub(crate) struct FixedClock;
 
-impl Clock for Still {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -43,21 +43,21 @@ pub(crate) fn config() -> StratumConfig {
 }
 
 /// Creates server dependencies with a new metrics registry.
-pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
-    StratumParts {
+pub(crate) fn deps(cluster: Arc<dyn Cluster>) -> StratumDeps {
+    StratumDeps {
         cluster,
-        clock: Arc::new(Still),
+        clock: Arc::new(FixedClock),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
     }
 }
 
 /// Starts a server of the test coin.
-pub(crate) async fn server_over(
+pub(crate) async fn server_with(
     cluster: Arc<dyn Cluster>,
     config: StratumConfig,
 ) -> (StratumServer, Arc<Context<TestCoin>>) {
-    let started = StratumServer::start(config, parts(cluster), TestCoin::new());
+    let started = StratumServer::start(config, deps(cluster), TestCoin::new());
     let server = started.await.unwrap();
     let context = server.context().unwrap();
     (server, context)
@@ -65,14 +65,14 @@ pub(crate) async fn server_over(
 
 /// Starts a server with an empty ledger.
 pub(crate) async fn server() -> (StratumServer, Arc<Context<TestCoin>>) {
-    server_over(Arc::new(MemoryCluster::new()), config()).await
+    server_with(Arc::new(MemoryCluster::new()), config()).await
 }
 
 /// Creates a client without a socket, and the receiver for its share responses.
 pub(crate) fn client(
     context: &Context<TestCoin>,
-) -> (Arc<Client>, mpsc::UnboundedReceiver<Answer>) {
-    Client::new(context.unique_number(), visitor(), 1)
+) -> (Arc<Client>, mpsc::UnboundedReceiver<ShareResponse>) {
+    Client::new(context.unique_number(), connection_info(), 1)
 }
 
 /// Creates metrics in a new registry.
@@ -89,8 +89,8 @@ pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionL
 }
 
 /// Returns the info of a loopback connection.
-pub(crate) fn visitor() -> Visitor {
-    Visitor {
+pub(crate) fn connection_info() -> ConnectionInfo {
+    ConnectionInfo {
         remote: ([127, 0, 0, 1], 1).into(),
         is_encrypted: false,
         port_options: Arc::default(),
@@ -107,7 +107,7 @@ pub(crate) fn task(
     let job = Arc::new(TestJob);
     let share = Share {
         client: client.clone(),
-        answers: context.shared.answers.clone(),
+        responder: context.shared.responder.clone(),
         id: Some(RequestId::null()),
         key: ShareKey::new(1, nonce.into()),
         job: job.clone(),

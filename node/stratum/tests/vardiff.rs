@@ -14,7 +14,7 @@ mod rules;
 mod simulation;
 
 // Runs the server's own code, not a copy.
-use raftpool_stratum::vardiff::{Aim, Vardiff};
+use raftpool_stratum::vardiff::{Vardiff, VardiffTarget};
 
 use figures::Figures;
 use ours::Ours;
@@ -43,7 +43,7 @@ const COLUMNS: [Column; 7] = [
 ];
 
 #[test]
-fn no_other_rule_is_better_by_more_than_a_fifth() {
+fn no_other_algorithm_is_better_by_more_than_a_fifth() {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_SEED is a number"),
         Err(_) => 1,
@@ -59,13 +59,13 @@ fn no_other_rule_is_better_by_more_than_a_fifth() {
         ];
         for (name, peer) in &peers {
             for (column, figure) in COLUMNS {
-                let (mine, its) = (figure(&ours), figure(peer));
-                println!("{target_s} s, {name}, {column}: {mine:.2} and {its:.2}");
+                let (own, other) = (figure(&ours), figure(peer));
+                println!("{target_s} s, {name}, {column}: {own:.2} and {other:.2}");
                 let is_explained = *name == "ckpool"
                     && column == "changes an hour"
                     && peer.slower_s > CKPOOL_SLOWER_S_MIN.max(BETTER_MAX * ours.slower_s);
-                if mine > BETTER_MAX * its && !is_explained {
-                    beaten.push(format!("{target_s} s, {name}, {column}: {mine:.2} > {its:.2}"));
+                if own > BETTER_MAX * other && !is_explained {
+                    beaten.push(format!("{target_s} s, {name}, {column}: {own:.2} > {other:.2}"));
                 }
             }
         }

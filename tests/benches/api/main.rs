@@ -9,7 +9,7 @@
 //! `RAFTPOOL_BENCH_DAYS` (default 365), `RAFTPOOL_BENCH_STREAMS` (5,000) and
 //! `RAFTPOOL_BENCH_SECONDS` (4 per path) set the scale.
 
-mod asking;
+mod requests;
 mod streams;
 mod year;
 
@@ -22,7 +22,7 @@ use raftpool_tests::processes::{Pool, PoolOptions};
 use year::{MINERS, Year, address};
 
 /// Design target in requests per second and core.
-const AIM_PER_CORE: u64 = 5_000;
+const TARGET_PER_CORE: u64 = 5_000;
 
 fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
@@ -34,24 +34,24 @@ async fn run() -> Result<()> {
     let streams = number("RAFTPOOL_BENCH_STREAMS", 5_000)?;
     let seconds = number("RAFTPOOL_BENCH_SECONDS", 4)?;
     let files = 2 * streams + 1_000;
-    if let Err(allowed) = raftpool::system::allow_open_files(files) {
+    if let Err(allowed) = raftpool::system::raise_open_file_limit(files) {
         println!("the system allows {allowed} open files, {files} are wanted");
     }
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop");
     let year = Year::fill(&pool.directory().join("data"), days).await?;
     println!("{year}");
-    widen(&pool, streams)?;
+    raise_stream_limits(&pool, streams)?;
     pool.start_node(&[]).await?;
-    asking::measure(&pool, &paths(), Duration::from_secs(seconds)).await?;
+    requests::measure(&pool, &paths(), Duration::from_secs(seconds)).await?;
     streams::measure(&pool, usize::try_from(streams)?).await?;
     Ok(())
 }
 
 /// Returns the paths that the dashboard requests. Successive requests use different miners and
 /// blocks.
-fn paths() -> Vec<asking::Path> {
-    fn of(miner: u64) -> String {
+fn paths() -> Vec<requests::Path> {
+    fn miner_path(miner: u64) -> String {
         format!("/api/v1/miners/{}", address(miner % MINERS))
     }
     vec![
@@ -63,16 +63,22 @@ fn paths() -> Vec<asking::Path> {
             Box::new(|number| format!("/api/v1/blocks?limit=20&before={}", 100 + number % 3_000)),
         ),
         ("miners/top", Box::new(|_| "/api/v1/miners/top?limit=20".into())),
-        ("miners/{address}", Box::new(of)),
-        ("miners/{address}/workers", Box::new(|number| of(number) + "/workers")),
-        ("miners/{address}/series", Box::new(|number| of(number) + "/series?step=day")),
-        ("miners/{address}/rewards (20)", Box::new(|number| of(number) + "/rewards?limit=20")),
-        ("miners/{address}/statement", Box::new(|number| of(number) + "/statement?limit=20")),
+        ("miners/{address}", Box::new(miner_path)),
+        ("miners/{address}/workers", Box::new(|number| miner_path(number) + "/workers")),
+        ("miners/{address}/series", Box::new(|number| miner_path(number) + "/series?step=day")),
+        (
+            "miners/{address}/rewards (20)",
+            Box::new(|number| miner_path(number) + "/rewards?limit=20"),
+        ),
+        (
+            "miners/{address}/statement",
+            Box::new(|number| miner_path(number) + "/statement?limit=20"),
+        ),
     ]
 }
 
 /// Raises the configured limits to allow `streams` event streams.
-fn widen(pool: &Pool, streams: u64) -> Result<()> {
+fn raise_stream_limits(pool: &Pool, streams: u64) -> Result<()> {
     let file = pool.config_file();
     let text = std::fs::read_to_string(&file).context("read the configuration")?;
     let wide = format!(

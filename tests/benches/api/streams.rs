@@ -16,9 +16,9 @@ use super::cpu_time;
 /// Streams per loopback source address, because real clients have distinct addresses.
 pub const PER_ADDRESS: usize = 200;
 /// Number of streams opened concurrently.
-const AT_ONCE: usize = 100;
+const OPEN_BATCH_SIZE: usize = 100;
 /// Duration of a CPU usage sample.
-const LOOK: Duration = Duration::from_secs(10);
+const SAMPLE_TIME: Duration = Duration::from_secs(10);
 /// Maximum time for an event to reach every stream.
 const DEADLINE: Duration = Duration::from_secs(30);
 
@@ -30,7 +30,7 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     let mut streams = Vec::with_capacity(count);
     while streams.len() < count {
         let first = streams.len();
-        let next = first..count.min(first + AT_ONCE);
+        let next = first..count.min(first + OPEN_BATCH_SIZE);
         streams.extend(try_join_all(next.map(|number| open(address, number))).await?);
     }
     let opened = started.elapsed();
@@ -40,20 +40,20 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
         opened.as_secs_f64(),
         grown as f64 / count as f64 / 1_024.0
     );
-    println!("  nothing happens: {:.1} % of a core", load(pool).await?);
+    println!("  nothing happens: {:.1} % of a core", cpu_percent(pool).await?);
     // Without a chain there are no jobs and thus no shares.
     let blocks = serde_json::json!({"count": 2});
     pool.control("produce_blocks", blocks).await?;
     let arguments = ["--connections=100", "--duration=3600"];
     let miners = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
-    let (first, last) = hear(&mut streams).await?;
+    let (first, last) = event_arrival_range(&mut streams).await?;
     println!(
         "  shares come: the first hears of the pool's news, the last one {:.0} ms later",
         1_000.0 * (last - first).as_secs_f64()
     );
-    println!("  shares come: {:.1} % of a core", load(pool).await?);
+    println!("  shares come: {:.1} % of a core", cpu_percent(pool).await?);
     drop(streams);
-    println!("  the same shares without streams: {:.1} % of a core", load(pool).await?);
+    println!("  the same shares without streams: {:.1} % of a core", cpu_percent(pool).await?);
     miners.stop().await?;
     Ok(())
 }
@@ -61,8 +61,8 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
 /// Opens a stream and reads up to its first pool event.
 async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
     let socket = TcpSocket::new_v4()?;
-    let visitor = u8::try_from(1 + number / PER_ADDRESS)?;
-    socket.bind(SocketAddr::from(([127, 0, 1, visitor], 0)))?;
+    let host = u8::try_from(1 + number / PER_ADDRESS)?;
+    socket.bind(SocketAddr::from(([127, 0, 1, host], 0)))?;
     let mut stream = socket.connect(address).await?;
     let request = "GET /api/v1/events?topics=pool,blocks,payouts HTTP/1.1\r\nhost: bench\r\n\r\n";
     stream.write_all(request.as_bytes()).await?;
@@ -77,23 +77,23 @@ async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
 
 /// Returns when the first and the last stream received the next pool event. Keepalives and other
 /// topics are ignored.
-async fn hear(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
+async fn event_arrival_range(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
     for stream in streams.iter() {
         // Discard earlier events.
-        let mut waste = [0; 16_384];
-        while stream.try_read(&mut waste).is_ok_and(|count| count > 0) {}
+        let mut discarded = [0; 16_384];
+        while stream.try_read(&mut discarded).is_ok_and(|count| count > 0) {}
     }
-    let heard = streams
+    let arrivals = streams
         .iter_mut()
-        .map(|stream| async { tokio::time::timeout(DEADLINE, news(stream)).await? });
-    let heard = try_join_all(heard).await?;
-    let first = heard.iter().min().context("streams")?;
-    let last = heard.iter().max().context("streams")?;
+        .map(|stream| async { tokio::time::timeout(DEADLINE, next_pool_event(stream)).await? });
+    let arrivals = try_join_all(arrivals).await?;
+    let first = arrivals.iter().min().context("streams")?;
+    let last = arrivals.iter().max().context("streams")?;
     Ok((*first, *last))
 }
 
 /// Reads lines until a pool event starts, and returns the time.
-async fn news(stream: &mut TcpStream) -> Result<Instant> {
+async fn next_pool_event(stream: &mut TcpStream) -> Result<Instant> {
     let mut lines = BufReader::new(stream);
     let mut line = String::new();
     loop {
@@ -106,10 +106,10 @@ async fn news(stream: &mut TcpStream) -> Result<Instant> {
 }
 
 /// Returns the node's CPU usage in percent of one core.
-async fn load(pool: &Pool) -> Result<f64> {
+async fn cpu_percent(pool: &Pool) -> Result<f64> {
     let process_id = pool.node.id().await.context("the node runs")?;
     let before = cpu_time(process_id)?;
-    tokio::time::sleep(LOOK).await;
+    tokio::time::sleep(SAMPLE_TIME).await;
     let spent = cpu_time(process_id)?.saturating_sub(before);
-    Ok(100.0 * spent.as_secs_f64() / LOOK.as_secs_f64())
+    Ok(100.0 * spent.as_secs_f64() / SAMPLE_TIME.as_secs_f64())
 }

@@ -22,7 +22,7 @@ const WORKERS_EACH: u64 = 5;
 const BLOCKS_PER_DAY: u64 = 10;
 const DAY_MS: u64 = 86_400_000;
 /// Number of most recent ten-minute spans in which every worker submits a share.
-const NEWEST_SPANS: u64 = 18;
+const RECENT_SPANS: u64 = 18;
 const SPAN_MS: u64 = 600_000;
 const SHARES_PER_COMMAND: u64 = 1_000;
 /// The network difficulty is derived from this, so that a day's work matches its number of blocks.
@@ -74,10 +74,10 @@ impl Year {
             let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
             RaftNode::start(RaftNodeConfig::new(directory, identity, on_fatal))
         };
-        let founded = open().await?;
-        let settings = read(&*founded, |state| LedgerView::new(state).settings())?;
+        let bootstrapped = open().await?;
+        let settings = read(&*bootstrapped, |state| LedgerView::new(state).settings())?;
         let settings = settings.context("settings")?;
-        founded.shutdown().await;
+        bootstrapped.shutdown().await;
         // Ledger time cannot go backwards, so the history needs a new ledger.
         std::fs::remove_dir_all(directory)?;
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
@@ -93,7 +93,7 @@ impl Year {
         for _ in 0..days {
             writer.day().await?;
         }
-        writer.newest().await?;
+        writer.recent_work().await?;
         writer.node.shutdown().await;
         Ok(Self { days, shares: writer.shares, blocks: writer.blocks, took: started.elapsed() })
     }
@@ -114,10 +114,10 @@ impl Writer {
     }
 
     /// Adds recent work for every worker, so that hash rates match those of a running pool.
-    async fn newest(&mut self) -> Result<()> {
-        self.now_ms -= NEWEST_SPANS * SPAN_MS;
+    async fn recent_work(&mut self) -> Result<()> {
+        self.now_ms -= RECENT_SPANS * SPAN_MS;
         let commands = MINERS * WORKERS_EACH / SHARES_PER_COMMAND;
-        for _ in 0..NEWEST_SPANS {
+        for _ in 0..RECENT_SPANS {
             for part in 0..commands {
                 let difficulty = SHARE_DIFFICULTY / 144;
                 self.work(part * SHARES_PER_COMMAND, difficulty).await?;
@@ -152,11 +152,11 @@ impl Writer {
         let finder = self.share(number * 7 % (MINERS * WORKERS_EACH), SHARE_DIFFICULTY);
         self.propose(record_block(hash, number * 1_000, finder)).await?;
         self.propose(settle_block(hash, REWARD_ATOMIC, number * 1_000)).await?;
-        let is_handed_out = |state: &dyn StateRead| {
+        let is_distributed = |state: &dyn StateRead| {
             let undistributed = LedgerView::new(state).blocks_undistributed()?;
             Ok(undistributed.is_empty())
         };
-        while !read(&*self.node, is_handed_out)? {
+        while !read(&*self.node, is_distributed)? {
             self.propose(distribute_block(hash)).await?;
         }
         Ok(())

@@ -80,13 +80,14 @@ fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
 }
 
 pub async fn run() -> Result<()> {
-    let _ = raftpool::system::allow_open_files(4 * MINER_COUNT as u64);
+    let _ = raftpool::system::raise_open_file_limit(4 * MINER_COUNT as u64);
     let pool =
         Pool::start(PoolOptions { connections_max: 2 * MINER_COUNT, ..PoolOptions::default() })
             .await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
-    let ((to_node, mut of_node), (to_loop, mut of_loop)) = (Readers::new(), Readers::new());
+    let ((to_node, mut node_readers), (to_loop, mut loop_readers)) =
+        (Readers::new(), Readers::new());
     let mut sockets = Vec::new();
     for rig in 0..MINER_COUNT {
         let hello = json!({"id": 1, "method": "mining.subscribe", "params": ["bench", ["xel/v3"]]});
@@ -98,15 +99,15 @@ pub async fn run() -> Result<()> {
         socket.set_nodelay(true)?;
         sockets.push(socket);
     }
-    of_node.spread_ms().await?;
+    node_readers.spread_ms().await?;
     let job = json!(["1f", "19b57a3c2e0", "ab".repeat(32), "xel/v3", true]);
     let line = json!({"id": 1, "method": "mining.notify", "params": job}).to_string() + "\n";
     let (mut node_ms, mut loop_ms) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         pool.control("produce_blocks", json!({"count": 1})).await?;
-        node_ms.push(of_node.spread_ms().await?);
+        node_ms.push(node_readers.spread_ms().await?);
         write_to_all(&sockets, &line)?;
-        loop_ms.push(of_loop.spread_ms().await?);
+        loop_ms.push(loop_readers.spread_ms().await?);
     }
     let (node_ms, loop_ms) = (median(node_ms), median(loop_ms));
     println!(

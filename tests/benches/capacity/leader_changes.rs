@@ -36,10 +36,10 @@ async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
         let leader = pool.leader().await?;
-        let heir = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
-        let heir = heir.context("another node")?;
+        let successor = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
+        let successor = successor.context("another node")?;
         let watchers = watch_all(pool, None).await?;
-        pool.insist(&["transfer"], &[&heir.to_string()]).await?;
+        pool.retry_command(&["transfer"], &[&successor.to_string()]).await?;
         gaps_us.extend(longest_gaps(watchers).await?);
     }
     print(&format!("leadership is transferred, {count} times"), gaps_us);
@@ -69,10 +69,10 @@ struct Watcher {
 }
 
 /// Starts a watcher on every node other than `except`, and waits for its first accepted shares.
-async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>> {
+async fn watch_all(pool: &ClusterPool, except: Option<u64>) -> Result<Vec<Watcher>> {
     let members: Vec<Arc<Member>> = pool.members();
     let mut watchers = Vec::new();
-    for member in members.iter().filter(|member| Some(member.id) != but) {
+    for member in members.iter().filter(|member| Some(member.id) != except) {
         // A restarted node reports its stratum address shortly after it becomes a healthy member.
         let node = wait::until("the node serves miners", HEALING_DEADLINE, || async {
             Ok(member.process.stratum())
@@ -81,7 +81,7 @@ async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>>
         let mut miner = ScriptedMiner::connect(node, MINERS[1], "watcher", "x").await?;
         for _ in 0..5 {
             miner.submit_fresh(1).await?;
-            miner.read_answers().await?;
+            miner.read_responses().await?;
         }
         let (stop, stopped) = watch::channel(false);
         let task = tokio::spawn(watch_gaps(miner, stopped));
@@ -96,7 +96,7 @@ async fn watch_gaps(mut miner: ScriptedMiner, stopped: watch::Receiver<bool>) ->
     loop {
         let is_last = *stopped.borrow();
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         if miner.accepted > accepted {
             longest = longest.max(last.elapsed());
             (last, accepted) = (Instant::now(), miner.accepted);

@@ -15,11 +15,11 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use raftpool_miner::load::LoadReport;
 use raftpool_pow::Algorithm;
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
-use raftpool_tests::logins::{NAME, people_beside_storm};
+use raftpool_tests::logins::{NAME, logins_during_flood};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
@@ -28,7 +28,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 const STARTING_DIFFICULTY: u64 = 10_000;
 /// The hash rate that matches the starting difficulty.
-const FITTING_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
+const BASE_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
 /// Settling time after the last worker has connected, and the measurement time that follows.
 const SETTLING_S: usize = 30;
 const MEASURED_S: usize = 40;
@@ -53,9 +53,9 @@ async fn main() -> Result<()> {
         fan_out::run().await?;
     }
     if wants("crowd") {
-        crowd(workers, FITTING_HASHRATE, "0").await?;
-        crowd(workers, FITTING_HASHRATE, "300000").await?;
-        crowd(workers, 10 * FITTING_HASHRATE, "300000").await?;
+        crowd(workers, BASE_HASHRATE, "0").await?;
+        crowd(workers, BASE_HASHRATE, "300000").await?;
+        crowd(workers, 10 * BASE_HASHRATE, "300000").await?;
     }
     if wants("failover") {
         failover(workers * 2 / 3).await?;
@@ -188,25 +188,25 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let longest = ("RAFTPOOL__STRATUM__SHARE_INTERVAL_MAX_MS", interval_max_ms);
     let stratum = restart(&pool.node, &[COST_ONLY, longest]).await?;
     let api = pool.node.addresses().context("its addresses")?.api;
-    Visitor::register(api, NAME).await?;
+    TestBrowser::register(api, NAME).await?;
     let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
     // Without share interval regulation, the node rejects most workers, so a timeout is expected.
     let _ = wait::until("all are there", Duration::from_secs(40), || async {
         sleep(Duration::from_millis(500)).await;
-        let there = pool.node.metric("raftpool_stratum_workers").await?;
-        Ok((there >= workers as f64).then_some(()))
+        let connected = pool.node.metric("raftpool_stratum_workers").await?;
+        Ok((connected >= workers as f64).then_some(()))
     })
     .await;
     let arrived_s = usize::try_from(started.elapsed().as_secs())?;
     sleep(Duration::from_secs((SETTLING_S + MEASURED_S) as u64)).await;
     let state = load_of(&pool.node).await?;
-    let people = people_beside_storm(api).await?;
+    let logins = logins_during_flood(api).await?;
     let percent = lost(&load.stop().await?, arrived_s + SETTLING_S, MEASURED_S)?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
          {interval_max_ms}` | {percent:.3} % (arrival {arrived_s} s; {state}) |\n\
-         | logins beside that load and a storm of wrong ones | {people} |"
+         | logins beside that load and a storm of wrong ones | {logins} |"
     );
     Ok(())
 }
@@ -225,7 +225,7 @@ async fn failover(workers: usize) -> Result<()> {
         status["term"].as_u64().context("a term")
     };
     let (started, first_term) = (Instant::now(), term().await?);
-    let load = start_workers(&nodes, workers, FITTING_HASHRATE)?;
+    let load = start_workers(&nodes, workers, BASE_HASHRATE)?;
     sleep_until(started + Duration::from_secs(BEFORE_S as u64)).await;
     let leader = pool.member(pool.leader().await?)?;
     let before = load_of(&leader.process).await?;
@@ -234,11 +234,11 @@ async fn failover(workers: usize) -> Result<()> {
     sleep(Duration::from_secs(62)).await;
     let after = load_of(&pool.member(leader.id % 3 + 1)?.process).await?;
     let percent = lost(&load.stop().await?, killed_s, 60)?;
-    let needless = term().await? - first_term - 1;
+    let extra_elections = term().await? - first_term - 1;
     println!(
         "| work lost in the minute after the leader of three loaded nodes is killed | {percent:.3} % \
          (the leader: {before}; its workers' next node: {after}) |\n\
-         | other elections during that run | {needless} |"
+         | other elections during that run | {extra_elections} |"
     );
     Ok(())
 }

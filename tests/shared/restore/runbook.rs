@@ -81,7 +81,7 @@ impl<N: Network> Pool<N> {
             let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
             let is_unknown = spend.payees.is_empty() && marked.is_empty();
             for (address, amount_atomic) in transaction.transfers {
-                let mark = marked.iter().find(|it| it.shown.amount_atomic == amount_atomic);
+                let mark = marked.iter().find(|it| it.entry.amount_atomic == amount_atomic);
                 let situation = match mark.map(|it| it.guess.as_ref()) {
                     None if !is_unknown => continue,
                     None => "unknown payees",

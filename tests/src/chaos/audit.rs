@@ -12,27 +12,27 @@ use super::Run;
 use super::tally::Tallies;
 use crate::cluster::Member;
 use crate::processes::MINERS;
-use crate::story::{Through, audit_payouts, credited_by_worker, mine_until_quiet};
+use crate::scenario::{PoolView, audit_payouts, credited_by_worker, mine_until_paid};
 
 impl Run {
     /// Waits until the cluster is idle, runs all checks, and stops all nodes. Returns the number of
     /// payouts.
     pub(super) async fn audit(&self, tallies: &Tallies) -> Option<u64> {
         self.record(self.pool.check_links());
-        let healthy = self.pool.wait_healthy(self.options.patience).await;
-        let mut asked = self.pool.members();
+        let healthy = self.pool.wait_healthy(self.options.recovery_timeout).await;
+        let mut queried = self.pool.members();
         let mut payouts = None;
         // Shares are audited even on an unhealthy cluster, but the checks that need waiting are
         // skipped.
         if self.record(healthy).is_some() {
-            payouts = self.record(self.audit_money(&asked[0]).await);
-            if let Some(index) = self.record(self.same_digest().await) {
+            payouts = self.record(self.audit_money(&queried[0]).await);
+            if let Some(index) = self.record(self.wait_for_same_digest().await) {
                 self.timeline.note(format_args!("all nodes have the same digest at {index}"));
-                asked.truncate(1);
+                queried.truncate(1);
             }
         }
         for miner in MINERS {
-            self.audit_shares(miner, &asked, tallies).await;
+            self.audit_shares(miner, &queried, tallies).await;
         }
         self.stop_all().await;
         payouts
@@ -42,43 +42,43 @@ impl Run {
     async fn audit_money(&self, node: &Member) -> Result<u64> {
         let network = &self.pool.network;
         network.control("auto_mine", json!({"every_ms": null})).await?;
-        let through = Through { network, node: &node.process };
-        mine_until_quiet(through).await?;
-        audit_payouts(through).await
+        let view = PoolView { network, node: &node.process };
+        mine_until_paid(view).await?;
+        audit_payouts(view).await
     }
 
     /// Checks that every accepted share is credited once (guarantees P1 and P2). If the ledgers
     /// differ, each worker's highest count is used.
-    async fn audit_shares(&self, miner: &str, asked: &[Arc<Member>], tallies: &Tallies) {
-        let mut most = BTreeMap::new();
-        let mut has_answer = false;
-        for member in asked {
+    async fn audit_shares(&self, miner: &str, queried: &[Arc<Member>], tallies: &Tallies) {
+        let mut max_credited = BTreeMap::new();
+        let mut has_response = false;
+        for member in queried {
             let credited = credited_by_worker(&member.process, miner).await;
             let credited = credited.with_context(|| format!("ask node {}", member.id));
             let Some(credited) = self.record(credited) else {
                 continue;
             };
-            has_answer = true;
+            has_response = true;
             for (worker, count) in credited {
-                let known = most.entry(worker).or_insert(0);
+                let known = max_credited.entry(worker).or_insert(0);
                 *known = count.max(*known);
             }
         }
-        if has_answer {
-            let wrong = tallies.judge(miner, &most);
-            wrong.iter().for_each(|wrong| self.timeline.violation(wrong));
+        if has_response {
+            let violations = tallies.check(miner, &max_credited);
+            violations.iter().for_each(|violations| self.timeline.violation(violations));
         }
     }
 
     /// Waits until all nodes report the same index, and checks that all digests seen at each index
     /// match.
-    async fn same_digest(&self) -> Result<u64> {
+    async fn wait_for_same_digest(&self) -> Result<u64> {
         let started = Instant::now();
         let mut seen: BTreeMap<u64, BTreeMap<u64, String>> = BTreeMap::new();
         let members = self.pool.members();
-        while started.elapsed() < self.options.patience {
-            for answer in join_all(members.iter().map(index_and_digest)).await {
-                let (node_id, index, digest) = answer?;
+        while started.elapsed() < self.options.recovery_timeout {
+            for response in join_all(members.iter().map(index_and_digest)).await {
+                let (node_id, index, digest) = response?;
                 let at_index = seen.entry(index).or_default();
                 at_index.insert(node_id, digest.clone());
                 ensure!(
@@ -103,15 +103,15 @@ impl Run {
             if !is_clean {
                 self.timeline.violation(format_args!("node {} did not stop cleanly", member.id));
             }
-            let verified = member.process.verify_books();
+            let verified = member.process.verify_ledger();
             self.record(verified.with_context(|| format!("node {}", member.id)));
         }
     }
 }
 
 async fn index_and_digest(member: &Arc<Member>) -> Result<(u64, u64, String)> {
-    let answer = member.process.api("/api/v1/pool").await?;
-    let index = answer["index"].as_u64().context("index")?;
-    let digest = answer["digest"].as_str().context("digest")?;
+    let response = member.process.api("/api/v1/pool").await?;
+    let index = response["index"].as_u64().context("index")?;
+    let digest = response["digest"].as_str().context("digest")?;
     Ok((member.id, index, digest.to_owned()))
 }

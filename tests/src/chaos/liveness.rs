@@ -8,7 +8,7 @@ use raftpool::system::now_ms;
 use serde_json::Value;
 
 use super::{Load, Nemesis, PROGRESS_SHARES, PartialFault, Run};
-use crate::story::atomic;
+use crate::scenario::atomic;
 use crate::wait;
 
 /// Maximum lead of the ledger's time, equal to the clock skew that nodes tolerate.
@@ -16,7 +16,7 @@ const AHEAD_MAX_MS: u64 = 60_000;
 
 impl Run {
     /// Checks liveness under each fault in turn, and returns the longest confirmation time of each.
-    pub(super) async fn impose_each(
+    pub(super) async fn check_partial_faults(
         &self,
         nemesis: &Nemesis,
         faults: &[PartialFault],
@@ -25,21 +25,22 @@ impl Run {
         let mut confirmations = Vec::new();
         for fault in faults {
             // Start from a healthy cluster, so that this is the only fault.
-            self.record(self.pool.wait_healthy(self.options.patience).await);
+            self.record(self.pool.wait_healthy(self.options.recovery_timeout).await);
             let check = async {
                 confirmations.push((*fault, self.check_liveness(load).await?));
                 Ok(())
             };
-            let checked = nemesis.impose(*fault, check).await;
+            let checked = nemesis.with_fault(*fault, check).await;
             self.record(checked.with_context(|| format!("{fault:?}")));
         }
         confirmations
     }
 
     async fn check_liveness(&self, load: &Load) -> Result<Duration> {
-        let (patience, timeout) = (self.options.patience, self.options.confirmation_timeout);
-        let has_shares = load.progresses(PROGRESS_SHARES, patience).await;
-        ensure!(has_shares, "liveness: no shares within {patience:?}");
+        let (recovery_timeout, timeout) =
+            (self.options.recovery_timeout, self.options.confirmation_timeout);
+        let has_shares = load.wait_for_shares(PROGRESS_SHARES, recovery_timeout).await;
+        ensure!(has_shares, "liveness: no shares within {recovery_timeout:?}");
         let mut longest = Duration::ZERO;
         // Measure two payouts, because the first may have been signed before the fault.
         for _ in 0..2 {
@@ -65,7 +66,7 @@ impl Run {
     /// so this wait is not part of the measured time.
     async fn wait_until_due(&self) -> Result<u128> {
         let threshold = self.options.cluster.pool.payout_threshold_atomic;
-        wait::until("a payout is due", self.options.patience, || async {
+        wait::until("a payout is due", self.options.recovery_timeout, || async {
             let state = self.newest_state().await?;
             let owed = amount(&state, "balances_atomic")? + amount(&state, "in_flight_atomic")?;
             // Twice the threshold, because two miners share the balance.

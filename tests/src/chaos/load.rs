@@ -13,25 +13,25 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::places::Places;
+use super::locations::MinerLocations;
 use super::tally::{Tallies, Tally};
 use crate::cluster::{ClusterPool, Member};
+use crate::dns_client;
 use crate::miner::ScriptedMiner;
-use crate::names;
 use crate::processes::{DEADLINE, MINERS};
-use crate::story::credited_by_worker;
+use crate::scenario::credited_by_worker;
 use crate::wait;
 
 /// Maximum time to connect and receive the first job.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Maximum wait for a message before deadlines are checked again.
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Longer than any test.
-const FOR_EVER: Duration = Duration::from_secs(86_400);
+const FOREVER: Duration = Duration::from_secs(86_400);
 /// Pause before another node is tried.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
 /// How long a sticky miner waits for a response before it considers the pool dead.
-const SETTLED_PATIENCE: Duration = Duration::from_secs(3);
+const STICKY_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum wait for outstanding responses at the end of a session. The pool itself times out after
 /// 10 s.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(12);
@@ -47,17 +47,17 @@ pub struct LoadOptions {
     pub shares_per_second: u64,
     /// Password of the miners; "d=1" makes every hash a share.
     pub password: &'static str,
-    pub habit: Habit,
+    pub selection: NodeSelection,
 }
 
 /// How miners choose a node, and how long they stay connected.
 #[derive(Debug, Clone)]
-pub enum Habit {
+pub enum NodeSelection {
     /// Connects to a random running node for a few seconds at a time.
-    Wandering,
+    Roaming,
     /// Resolves the pool's name through these name servers, and stays on that node until the
     /// connection breaks or responses stop for a few seconds.
-    Settled {
+    Sticky {
         name_servers: Vec<SocketAddr>,
         /// The pool's DNS name.
         name: &'static str,
@@ -73,7 +73,7 @@ pub struct Load {
     /// Share responses received so far.
     pub tallies: Tallies,
     /// The node that each miner is currently mining on.
-    pub places: Places,
+    pub locations: MinerLocations,
 }
 
 impl Load {
@@ -90,7 +90,7 @@ impl Load {
         tallies: Tallies,
     ) -> Self {
         let (stop, stopped) = watch::channel(false);
-        let places = Places::default();
+        let locations = MinerLocations::default();
         let mut miners = JoinSet::new();
         for number in 0..options.miners {
             let site = Site {
@@ -98,24 +98,24 @@ impl Load {
                 options: options.clone(),
                 number,
                 tallies: tallies.clone(),
-                places: places.clone(),
+                locations: locations.clone(),
                 stopped: stopped.clone(),
                 random: StdRng::seed_from_u64(seed ^ number),
             };
             miners.spawn(site.run());
         }
-        Self { stop, miners, tallies, places }
+        Self { stop, miners, tallies, locations }
     }
 
     /// Waits until `count` more shares are accepted. Returns `false` on timeout.
-    pub async fn progresses(&self, count: u64, deadline: Duration) -> bool {
+    pub async fn wait_for_shares(&self, count: u64, deadline: Duration) -> bool {
         let wanted = self.tallies.total().accepted + count;
         let until = Instant::now() + deadline;
         while self.tallies.total().accepted < wanted {
             if Instant::now() > until {
                 return false;
             }
-            tokio::time::sleep(LOOK_INTERVAL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         true
     }
@@ -126,19 +126,19 @@ impl Load {
         let tallies = self.stop().await;
         for node in nodes {
             wait::until("the books have every share", DEADLINE, || async {
-                let mut wrong = Vec::new();
+                let mut violations = Vec::new();
                 for miner in MINERS {
                     let credited = credited_by_worker(&node.process, miner).await?;
-                    wrong.extend(tallies.judge(miner, &credited));
+                    violations.extend(tallies.check(miner, &credited));
                 }
-                ensure!(wrong.is_empty(), "node {}: {wrong:?}", node.id);
+                ensure!(violations.is_empty(), "node {}: {violations:?}", node.id);
                 Ok(Some(()))
             })
             .await?;
         }
-        let told = tallies.total();
-        println!("the miners were told: {told:?}");
-        Ok(told)
+        let counted = tallies.total();
+        println!("the miners were told: {counted:?}");
+        Ok(counted)
     }
 
     /// Stops the miners, and waits until every share has a response or can no longer get one.
@@ -155,7 +155,7 @@ struct Site {
     options: LoadOptions,
     number: u64,
     tallies: Tallies,
-    places: Places,
+    locations: MinerLocations,
     stopped: watch::Receiver<bool>,
     random: StdRng,
 }
@@ -187,12 +187,12 @@ impl Site {
 
     /// Selects the node to connect to.
     async fn choose_node(&mut self) -> Option<SocketAddr> {
-        let Habit::Settled { name_servers, name, port } = &self.options.habit else {
+        let NodeSelection::Sticky { name_servers, name, port } = &self.options.selection else {
             return self.any_node();
         };
         let mut servers = name_servers.clone();
         servers.shuffle(&mut self.random);
-        let found = names::resolve(&servers, name).await.ok()?;
+        let found = dns_client::resolve(&servers, name).await.ok()?;
         // Miners use the first address.
         found.first().map(|ip| (*ip, *port).into())
     }
@@ -213,26 +213,26 @@ impl Site {
         address: &str,
         worker: &str,
     ) {
-        let mut end = Instant::now() + self.stay();
-        let patience = self.patience();
-        let mut heard = Instant::now();
+        let mut end = Instant::now() + self.session_length();
+        let response_timeout = self.response_timeout();
+        let mut last_response = Instant::now();
         let pace = Duration::from_micros(1_000_000 / self.options.shares_per_second);
-        let (mut told, mut next_share) = (Told::default(), Instant::now());
+        let (mut counted, mut next_share) = (ResponseCursor::default(), Instant::now());
         loop {
             let now = Instant::now();
             if self.is_stopped() {
                 end = end.min(now);
             }
-            if now >= end && (miner.unanswered() == 0 || now > end + DRAIN_TIMEOUT) {
+            if now >= end && (miner.pending() == 0 || now > end + DRAIN_TIMEOUT) {
                 break;
             }
-            if miner.unanswered() == 0 {
-                heard = now;
-            } else if now > heard + patience {
+            if miner.pending() == 0 {
+                last_response = now;
+            } else if now > last_response + response_timeout {
                 break;
             }
-            let mut wait = LOOK_INTERVAL;
-            if now < end && miner.unanswered() < self.options.depth {
+            let mut wait = POLL_INTERVAL;
+            if now < end && miner.pending() < self.options.depth {
                 if now >= next_share {
                     next_share = now.max(next_share + pace);
                     if miner.submit_fresh(1).await.is_err() {
@@ -243,28 +243,28 @@ impl Site {
                 wait = next_share.saturating_duration_since(now).min(wait);
             }
             let read = miner.read_within(wait).await;
-            let news = told.news(&miner);
-            if news.accepted > 0 {
-                self.places.note(self.number, node);
+            let delta = counted.delta(&miner);
+            if delta.accepted > 0 {
+                self.locations.record(self.number, node);
             }
-            self.tallies.add(address, worker, news);
+            self.tallies.add(address, worker, delta);
             match read {
                 // Only responses count, because jobs keep arriving even when shares cannot be
                 // stored.
-                Ok(Some(message)) if message["method"].is_null() => heard = Instant::now(),
+                Ok(Some(message)) if message["method"].is_null() => last_response = Instant::now(),
                 Ok(_) => {}
                 Err(_) => break,
             }
         }
-        let unanswered = Tally { unknown: miner.unanswered(), ..Tally::default() };
-        self.tallies.add(address, worker, unanswered);
+        let pending = Tally { unknown: miner.pending(), ..Tally::default() };
+        self.tallies.add(address, worker, pending);
     }
 
     /// Returns how long to wait for an unresponsive pool. Some miners switch nodes early and never
     /// learn the outcome of their shares.
-    fn patience(&mut self) -> Duration {
-        if !matches!(self.options.habit, Habit::Wandering) {
-            return SETTLED_PATIENCE;
+    fn response_timeout(&mut self) -> Duration {
+        if !matches!(self.options.selection, NodeSelection::Roaming) {
+            return STICKY_TIMEOUT;
         }
         match self.random.random_bool(0.3) {
             true => Duration::from_millis(self.random.random_range(300..2_000)),
@@ -272,10 +272,10 @@ impl Site {
         }
     }
 
-    fn stay(&mut self) -> Duration {
-        match self.options.habit {
-            Habit::Wandering => Duration::from_secs(self.random.random_range(2..10)),
-            Habit::Settled { .. } => FOR_EVER,
+    fn session_length(&mut self) -> Duration {
+        match self.options.selection {
+            NodeSelection::Roaming => Duration::from_secs(self.random.random_range(2..10)),
+            NodeSelection::Sticky { .. } => FOREVER,
         }
     }
 
@@ -286,18 +286,18 @@ impl Site {
 
 /// Tracks how many of a connection's responses have already been counted.
 #[derive(Default)]
-struct Told {
+struct ResponseCursor {
     accepted: u64,
     errors: usize,
 }
 
-impl Told {
-    fn news(&mut self, miner: &ScriptedMiner) -> Tally {
+impl ResponseCursor {
+    fn delta(&mut self, miner: &ScriptedMiner) -> Tally {
         let mut tally = Tally { accepted: miner.accepted - self.accepted, ..Tally::default() };
-        for message in &miner.refused[self.errors..] {
+        for message in &miner.rejected[self.errors..] {
             tally.count_error(message);
         }
-        (self.accepted, self.errors) = (miner.accepted, miner.refused.len());
+        (self.accepted, self.errors) = (miner.accepted, miner.rejected.len());
         tally
     }
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::fault::{Fault, Who};
+use super::fault::{Fault, NodeRole};
 use super::schedule::Step;
 use super::timeline::Timeline;
 use crate::cluster::{ClusterPool, Member};
@@ -22,14 +22,14 @@ pub struct Nemesis {
     pool: Arc<ClusterPool>,
     timeline: Timeline,
     /// Whether faults occur one at a time, in which case each must have an observable effect.
-    is_alone: bool,
+    is_sequential: bool,
 }
 
 impl Nemesis {
     /// Creates a nemesis that logs its faults to `timeline`. Set `is_sequential` if nothing else
     /// disturbs the cluster.
-    pub fn new(pool: &Arc<ClusterPool>, timeline: &Timeline, is_alone: bool) -> Self {
-        Self { pool: pool.clone(), timeline: timeline.clone(), is_alone }
+    pub fn new(pool: &Arc<ClusterPool>, timeline: &Timeline, is_sequential: bool) -> Self {
+        Self { pool: pool.clone(), timeline: timeline.clone(), is_sequential }
     }
 
     /// Executes the steps of one lane. Fails if the cluster misbehaves or a process cannot be
@@ -39,14 +39,14 @@ impl Nemesis {
             // The timing of the fault is part of the test, so this sleeps instead of waiting for a
             // condition.
             tokio::time::sleep(step.pause).await;
-            self.strike(&step.fault, step.hold).await.with_context(|| step.fault.to_string())?;
+            self.inject(&step.fault, step.hold).await.with_context(|| step.fault.to_string())?;
         }
         Ok(())
     }
 
     /// Injects a fault, waits for `hold`, and undoes it. Fails if the cluster misbehaves or a
     /// process cannot be started.
-    pub async fn strike(&self, fault: &Fault, hold: Duration) -> Result<()> {
+    pub async fn inject(&self, fault: &Fault, hold: Duration) -> Result<()> {
         self.timeline.note(fault);
         match fault {
             Fault::Kill(who) => self.kill(*who, hold).await,
@@ -57,26 +57,26 @@ impl Nemesis {
             Fault::CutAll(passage) => self.cut_all(*passage, hold).await,
             Fault::OneWay { from, to } => self.cut_one_way(*from, *to, hold).await,
             Fault::Bridge(who) => self.leave_bridge(*who, hold).await,
-            Fault::SlowLinks(way) => self.slow_links(*way, hold).await,
+            Fault::SlowLinks(link) => self.slow_links(*link, hold).await,
             Fault::FullDisk => self.fill_disk(hold).await,
             Fault::FailingSync(who) => self.fail_syncs(*who, hold).await,
             Fault::SlowSync(who, ms) => self.slow_syncs(*who, *ms, hold).await,
-            Fault::SpoiledBooks(who) => self.spoil(*who, hold).await,
+            Fault::CorruptLedger(who) => self.corrupt_ledger(*who, hold).await,
             Fault::Transfer(number) => self.transfer(*number).await,
             Fault::NewMember(who) => self.add_and_remove(*who).await,
             Fault::ReplaceWiped(who) => self.replace_wiped(*who).await,
-            Fault::LongAbsence(who) => self.keep_away(*who).await,
+            Fault::LongAbsence(who) => self.keep_offline(*who).await,
         }
     }
 
     /// Undoes all reversible faults. A node that exited without being killed is a violation.
     pub async fn heal(&self) -> Result<()> {
         self.timeline.note("everything is mended");
-        self.pool.ways.heal();
+        self.pool.links.heal();
         for member in self.pool.members() {
-            member.order_faults("")?;
+            member.set_faults("")?;
             if let Some(disk) = &member.disk {
-                disk.relieve()?;
+                disk.free_space()?;
             }
             // Fails if the node is not running, which is checked next.
             let _ = member.process.thaw().await;
@@ -114,12 +114,12 @@ impl Nemesis {
     }
 
     /// Returns the node that currently has the given role, or any node if there is no leader.
-    async fn resolve(&self, who: Who) -> Result<Arc<Member>> {
+    async fn resolve(&self, who: NodeRole) -> Result<Arc<Member>> {
         let members = self.pool.members();
         let leader = self.pool.leader().await.unwrap_or_default();
         let found = match who {
-            Who::Leader => members.iter().find(|member| member.id == leader),
-            Who::Follower(number) => {
+            NodeRole::Leader => members.iter().find(|member| member.id == leader),
+            NodeRole::Follower(number) => {
                 let followers = members.iter().filter(|member| member.id != leader);
                 let followers: Vec<_> = followers.collect();
                 followers.get(number % followers.len().max(1)).copied()

@@ -9,4 +9,4 @@ mod client;
 mod history;
 
 pub use client::{Clients, RegisterOptions};
-pub use history::{Action, History, Verdict};
+pub use history::{Action, History, Linearizability};

@@ -9,8 +9,8 @@ use raftpool_devnet::Endpoint;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::fault::{Fault, PartialFault, ShareFault, Who};
-use crate::proxy::{Passage, Way};
+use super::fault::{Fault, NodeRole, PartialFault, ShareFault};
+use crate::proxy::{LinkState, ProxyLink};
 
 /// Number of link faults in a random schedule.
 const LINK_STEPS: usize = 3;
@@ -56,33 +56,37 @@ impl Schedule {
 }
 
 fn link_step(random: &mut StdRng) -> Step {
-    let passage = match random.random_bool(0.5) {
-        true => Passage::Held,
-        false => Passage::Broken,
+    let state = match random.random_bool(0.5) {
+        true => LinkState::Held,
+        false => LinkState::Broken,
     };
     let fault = match random.random_range(0..7) {
-        0 => Fault::CutOff(Who::Leader, passage),
-        1 => Fault::CutOff(any_follower(random), passage),
-        2 => Fault::CutAll(passage),
-        3 => one_way(random),
-        4 => Fault::Bridge(any(random)),
-        _ => Fault::SlowLinks(slow(random)),
+        0 => Fault::CutOff(NodeRole::Leader, state),
+        1 => Fault::CutOff(any_follower(random), state),
+        2 => Fault::CutAll(state),
+        3 => one_way_fault(random),
+        4 => Fault::Bridge(any_role(random)),
+        _ => Fault::SlowLinks(slow_link(random)),
     };
-    Step { pause: between(random, 500, 3_000), fault, hold: between(random, 800, 5_000) }
+    Step {
+        pause: random_duration(random, 500, 3_000),
+        fault,
+        hold: random_duration(random, 800, 5_000),
+    }
 }
 
-fn one_way(random: &mut StdRng) -> Fault {
+fn one_way_fault(random: &mut StdRng) -> Fault {
     let (from, to) = match random.random_range(0..3) {
-        0 => (Who::Leader, any_follower(random)),
-        1 => (any_follower(random), Who::Leader),
-        _ => (Who::Follower(0), Who::Follower(1)),
+        0 => (NodeRole::Leader, any_follower(random)),
+        1 => (any_follower(random), NodeRole::Leader),
+        _ => (NodeRole::Follower(0), NodeRole::Follower(1)),
     };
     Fault::OneWay { from, to }
 }
 
-fn slow(random: &mut StdRng) -> Way {
-    Way {
-        passage: Passage::Open,
+fn slow_link(random: &mut StdRng) -> ProxyLink {
+    ProxyLink {
+        state: LinkState::Open,
         delay_ms: random.random_range(1..60),
         jitter_ms: random.random_range(0..60),
         stalls_per_mille: random.random_range(0..30),
@@ -91,10 +95,10 @@ fn slow(random: &mut StdRng) -> Way {
 }
 
 fn node_step(random: &mut StdRng) -> Step {
-    let who = any(random);
-    let mut hold = between(random, 200, 4_000);
+    let who = any_role(random);
+    let mut hold = random_duration(random, 200, 4_000);
     let fault = match random.random_range(0..14) {
-        0 | 1 => Fault::Kill(Who::Leader),
+        0 | 1 => Fault::Kill(NodeRole::Leader),
         2 => Fault::Kill(any_follower(random)),
         3 => Fault::KillAll,
         4 | 5 => {
@@ -111,11 +115,11 @@ fn node_step(random: &mut StdRng) -> Step {
         12 => Fault::ReplaceWiped(who),
         _ => Fault::LongAbsence(who),
     };
-    Step { pause: between(random, 300, 2_000), fault, hold }
+    Step { pause: random_duration(random, 300, 2_000), fault, hold }
 }
 
 fn partial_fault(random: &mut StdRng) -> PartialFault {
-    let who = any(random);
+    let who = any_role(random);
     let endpoint = [Endpoint::Wallet, Endpoint::Daemon][random.random_range(0..2)];
     match random.random_range(0..10) {
         0..3 => {
@@ -131,24 +135,24 @@ fn partial_fault(random: &mut StdRng) -> PartialFault {
         5 | 6 => PartialFault::Hanging(who, endpoint),
         7 => PartialFault::SlowDisk(who, random.random_range(20..300)),
         8 => PartialFault::FullDisk,
-        _ if who == Who::Leader => PartialFault::OneWay(who, any_follower(random)),
-        _ => PartialFault::OneWay(who, Who::Leader),
+        _ if who == NodeRole::Leader => PartialFault::OneWay(who, any_follower(random)),
+        _ => PartialFault::OneWay(who, NodeRole::Leader),
     }
 }
 
-fn any(random: &mut StdRng) -> Who {
+fn any_role(random: &mut StdRng) -> NodeRole {
     match random.random_bool(0.5) {
-        true => Who::Leader,
+        true => NodeRole::Leader,
         false => any_follower(random),
     }
 }
 
-fn any_follower(random: &mut StdRng) -> Who {
-    Who::Follower(random.random_range(0..4))
+fn any_follower(random: &mut StdRng) -> NodeRole {
+    NodeRole::Follower(random.random_range(0..4))
 }
 
-fn between(random: &mut StdRng, least_ms: u64, most_ms: u64) -> Duration {
-    Duration::from_millis(random.random_range(least_ms..=most_ms))
+fn random_duration(random: &mut StdRng, min_ms: u64, max_ms: u64) -> Duration {
+    Duration::from_millis(random.random_range(min_ms..=max_ms))
 }
 
 #[cfg(test)]
@@ -159,13 +163,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_is_always_the_same_schedule_and_another_one_is_another() {
+    fn schedule_is_determined_by_seed() {
         assert_eq!(Schedule::random(7), Schedule::random(7));
         assert_ne!(Schedule::random(7), Schedule::random(8));
     }
 
     #[test]
-    fn a_hundred_seeds_have_every_kind_of_fault_and_many_pairs_of_them() {
+    fn hundred_seeds_cover_every_fault_kind_and_many_pairs() {
         let (mut kinds, mut pairs) = (Vec::new(), BTreeSet::new());
         for schedule in (0..100).map(Schedule::random) {
             for step in schedule.links.iter().chain(&schedule.nodes) {

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub struct Tally {
     pub accepted: u64,
     /// Shares with an error that rules out a credit.
-    pub refused: u64,
+    pub rejected: u64,
     /// Shares with no response or an indeterminate error.
     pub unknown: u64,
 }
@@ -23,13 +23,13 @@ impl Tally {
         // The pool sends this error when it times out, but the share may still be stored.
         match message.contains("no quorum") {
             true => self.unknown += 1,
-            false => self.refused += 1,
+            false => self.rejected += 1,
         }
     }
 
     fn add(&mut self, other: Self) {
         self.accepted += other.accepted;
-        self.refused += other.refused;
+        self.rejected += other.rejected;
         self.unknown += other.unknown;
     }
 }
@@ -57,20 +57,20 @@ impl Tallies {
 
     /// Compares the tallies of a miner's workers with their credited shares, and returns the
     /// violations.
-    pub fn judge(&self, miner: &str, credited: &BTreeMap<String, u64>) -> Vec<String> {
-        let mut wrong = Vec::new();
+    pub fn check(&self, miner: &str, credited: &BTreeMap<String, u64>) -> Vec<String> {
+        let mut problems = Vec::new();
         let workers = self.lock();
         let known = workers.iter().filter(|((owner, _), _)| owner == miner);
         for ((_, worker), tally) in known {
             let Tally { accepted, unknown, .. } = *tally;
             let credited = credited.get(worker).copied().unwrap_or(0);
             if credited < accepted {
-                wrong.push(format!(
+                problems.push(format!(
                     "{worker}: accepted shares were lost: {accepted} accepted, {credited} credited"
                 ));
             }
             if credited > accepted + unknown {
-                wrong.push(format!(
+                problems.push(format!(
                     "{worker}: shares were credited twice: {accepted} accepted and {unknown} \
                      unknown, {credited} credited"
                 ));
@@ -78,10 +78,10 @@ impl Tallies {
         }
         for worker in credited.keys() {
             if !workers.contains_key(&(miner.to_owned(), worker.clone())) {
-                wrong.push(format!("{worker}: credited, but never sent anything"));
+                problems.push(format!("{worker}: credited, but never sent anything"));
             }
         }
-        wrong
+        problems
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<(String, String), Tally>> {
@@ -93,35 +93,35 @@ impl Tallies {
 mod tests {
     use super::*;
 
-    fn judged(tally: Tally, credited: u64) -> Vec<String> {
+    fn violations(tally: Tally, credited: u64) -> Vec<String> {
         let tallies = Tallies::default();
         tallies.add("m", "w", tally);
-        tallies.judge("m", &BTreeMap::from([("w".to_owned(), credited)]))
+        tallies.check("m", &BTreeMap::from([("w".to_owned(), credited)]))
     }
 
     #[test]
-    fn credits_between_accepted_and_accepted_plus_unknown_are_right_and_no_others() {
-        let tally = Tally { accepted: 10, refused: 5, unknown: 2 };
+    fn credits_must_be_between_accepted_and_accepted_plus_unknown() {
+        let tally = Tally { accepted: 10, rejected: 5, unknown: 2 };
         for credited in 10..=12 {
-            assert_eq!(judged(tally, credited), Vec::<String>::new());
+            assert_eq!(violations(tally, credited), Vec::<String>::new());
         }
-        assert!(judged(tally, 9)[0].contains("lost"));
-        assert!(judged(tally, 13)[0].contains("twice"));
+        assert!(violations(tally, 9)[0].contains("lost"));
+        assert!(violations(tally, 13)[0].contains("twice"));
     }
 
     #[test]
-    fn an_error_that_leaves_it_open_is_unknown_and_any_other_is_a_refusal() {
+    fn no_quorum_error_is_unknown_and_other_errors_are_rejections() {
         let mut tally = Tally::default();
         tally.count_error("the pool's cluster has no quorum, the share may not count");
         tally.count_error("stale");
-        assert_eq!((tally.unknown, tally.refused), (1, 1));
+        assert_eq!((tally.unknown, tally.rejected), (1, 1));
     }
 
     #[test]
-    fn a_credited_worker_that_nobody_knows_is_wrong() {
+    fn credit_for_unknown_worker_is_a_violation() {
         let tallies = Tallies::default();
         tallies.add("other", "w", Tally::default());
-        let wrong = tallies.judge("m", &BTreeMap::from([("w".to_owned(), 1)]));
-        assert!(wrong[0].contains("never sent"), "{wrong:?}");
+        let problems = tallies.check("m", &BTreeMap::from([("w".to_owned(), 1)]));
+        assert!(problems[0].contains("never sent"), "{problems:?}");
     }
 }

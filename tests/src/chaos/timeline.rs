@@ -13,7 +13,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    pub fn begin() -> Self {
+    pub fn start() -> Self {
         Self { started: Instant::now(), violations: Arc::default() }
     }
 
@@ -23,9 +23,9 @@ impl Timeline {
     }
 
     /// Prints and records a violation.
-    pub fn violation(&self, what: impl Display) {
-        self.note(format_args!("VIOLATION: {what}"));
-        self.lock().push(what.to_string());
+    pub fn violation(&self, message: impl Display) {
+        self.note(format_args!("VIOLATION: {message}"));
+        self.lock().push(message.to_string());
     }
 
     /// Returns all recorded violations.

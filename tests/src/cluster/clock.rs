@@ -9,7 +9,7 @@ use crate::processes::DEADLINE;
 use crate::switches::write_clock_file;
 use crate::wait;
 
-pub(super) fn file_in(directory: &Path) -> PathBuf {
+pub(super) fn clock_file(directory: &Path) -> PathBuf {
     directory.join("clock")
 }
 
@@ -18,7 +18,7 @@ impl ClusterPool {
     /// of two months or more expires their certificates. Requires
     /// [`super::ClusterOptions::has_clock_file`].
     pub async fn set_clock(&self, time_ms: u64) -> Result<()> {
-        self.network.pass_to(time_ms).await?;
+        self.network.advance_time(time_ms).await?;
         wait::until("the nodes accept the time", DEADLINE, || async {
             for member in self.running().await {
                 // A node of an earlier release has no clock file.
@@ -38,6 +38,6 @@ impl ClusterPool {
 impl Member {
     /// Skews this node's clock by `offset_ms`. Requires a cluster with clock files.
     pub fn skew_clock(&self, offset_ms: i64) -> Result<()> {
-        write_clock_file(&file_in(self.directory()), offset_ms)
+        write_clock_file(&clock_file(self.directory()), offset_ms)
     }
 }

@@ -7,14 +7,14 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 use super::{ClusterPool, Member};
-use crate::command::holds;
+use crate::command::ensure_contains;
 use crate::processes::{DEADLINE, executable, strings};
 use crate::wait;
 
 /// Timeout of one command. Membership changes wait for the cluster, but only for a bounded time.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum time for which a command is retried across all nodes.
-const INSIST_DEADLINE: Duration = Duration::from_secs(90);
+const RETRY_DEADLINE: Duration = Duration::from_secs(90);
 
 /// The output of `raftpool cluster status`.
 #[derive(Debug, Clone)]
@@ -40,49 +40,49 @@ impl Health {
 }
 
 impl ClusterPool {
-    pub(super) async fn make_authority(&self) -> Result<()> {
+    pub(super) async fn create_ca(&self) -> Result<()> {
         let directory = self.root().join("authority").display().to_string();
-        succeed(&["cluster", "ca", "init", &directory]).await
+        run_checked(&["cluster", "ca", "init", &directory]).await
     }
 
-    pub(super) async fn issue(&self, member: &Member) -> Result<()> {
+    pub(super) async fn issue_certificate(&self, member: &Member) -> Result<()> {
         let authority = self.root().join("authority").display().to_string();
         let (id, out) = (member.id.to_string(), member.certificates());
         let out = out.display().to_string();
         let mut arguments = vec!["cluster", "issue", &id, "--ca", &authority, "--out", &out];
         arguments.extend(self.options.renews_certificates.then_some("--with-authority"));
-        succeed(&arguments).await
+        run_checked(&arguments).await
     }
 
     /// Bootstraps the cluster on one node. Never retried on another node, which would create a
     /// second cluster.
-    pub(super) async fn found(&self, founder: &Member) -> Result<()> {
-        let output = self.command_through(founder, &["init"], &[]).await?;
-        let complaint = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "cluster init: {complaint}");
+    pub(super) async fn bootstrap(&self, first_node: &Member) -> Result<()> {
+        let output = self.run_command_on(first_node, &["init"], &[]).await?;
+        let last_error = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "cluster init: {last_error}");
         Ok(())
     }
 
     /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` on each running node in turn until it
     /// succeeds or the deadline passes. All of these commands are idempotent.
-    pub async fn insist(&self, command: &[&str], arguments: &[&str]) -> Result<()> {
-        let (started, mut complaint) = (Instant::now(), "no node runs".to_owned());
-        while started.elapsed() < INSIST_DEADLINE {
+    pub async fn retry_command(&self, command: &[&str], arguments: &[&str]) -> Result<()> {
+        let (started, mut last_error) = (Instant::now(), "no node runs".to_owned());
+        while started.elapsed() < RETRY_DEADLINE {
             for member in self.running().await {
-                match self.command_through(&member, command, arguments).await {
+                match self.run_command_on(&member, command, arguments).await {
                     Ok(output) if output.status.success() => return Ok(()),
-                    Ok(output) => complaint = String::from_utf8_lossy(&output.stderr).into(),
-                    Err(error) => complaint = format!("{error:#}"),
+                    Ok(output) => last_error = String::from_utf8_lossy(&output.stderr).into(),
+                    Err(error) => last_error = format!("{error:#}"),
                 }
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
-        bail!("cluster {command:?} {arguments:?}: not within {INSIST_DEADLINE:?}: {complaint}")
+        bail!("cluster {command:?} {arguments:?}: not within {RETRY_DEADLINE:?}: {last_error}")
     }
 
     /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` once on one node. Does not check the exit
     /// status.
-    pub async fn command_through(
+    pub async fn run_command_on(
         &self,
         member: &Member,
         command: &[&str],
@@ -98,41 +98,42 @@ impl ClusterPool {
 
     /// Returns the cluster's health as reported by the first member that responds.
     pub async fn health(&self) -> Result<Health> {
-        let mut complaint = "no node runs".to_owned();
+        let mut last_error = "no node runs".to_owned();
         for member in self.running().await {
-            let asked = self.command_through(&member, &["status"], &["--output", "json"]);
-            let output = asked.await?;
+            let command = self.run_command_on(&member, &["status"], &["--output", "json"]);
+            let output = command.await?;
             let code = output.status.code();
             match serde_json::from_slice::<Value>(&output.stdout) {
                 // The node is waiting to be added, or was removed.
                 Ok(status) if status["is_member"] == Value::Bool(false) => {
-                    complaint = format!("node {} is no member", member.id);
+                    last_error = format!("node {} is no member", member.id);
                 }
                 Ok(status) => {
-                    let words = ["healthy", "degraded", "no_quorum"];
-                    let told = code.and_then(|code| words.get(usize::try_from(code).ok()?));
+                    let health_names = ["healthy", "degraded", "no_quorum"];
+                    let expected =
+                        code.and_then(|code| health_names.get(usize::try_from(code).ok()?));
                     ensure!(
-                        told.is_some_and(|word| status["health"] == **word),
+                        expected.is_some_and(|name| status["health"] == **name),
                         "exit code {code:?} does not fit to {status}"
                     );
                     let is_healthy = code == Some(0);
                     return Ok(Health { is_healthy, status });
                 }
-                Err(_) => complaint = String::from_utf8_lossy(&output.stderr).into(),
+                Err(_) => last_error = String::from_utf8_lossy(&output.stderr).into(),
             }
         }
-        bail!("nobody tells the cluster's status: {complaint}")
+        bail!("nobody tells the cluster's status: {last_error}")
     }
 
     /// Waits until the ledgers of all nodes verify with the same digest at the same index.
-    pub async fn wait_same_books(&self) -> Result<()> {
+    pub async fn wait_for_same_ledger(&self) -> Result<()> {
         wait::until("all nodes have the same books", DEADLINE, || async {
-            let mut books = Vec::new();
+            let mut reports = Vec::new();
             for member in self.members() {
-                books.push(member.process.tell(&["ledger", "verify"], &[])?);
+                reports.push(member.process.run_cli(&["ledger", "verify"], &[])?);
             }
-            ensure!(books.iter().all(|each| *each == books[0]), "{books:?}");
-            holds(&books[0], "every invariant holds")?;
+            ensure!(reports.iter().all(|each| *each == reports[0]), "{reports:?}");
+            ensure_contains(&reports[0], "every invariant holds")?;
             Ok(Some(()))
         })
         .await
@@ -149,7 +150,7 @@ impl ClusterPool {
             }
             let problems = health.status["problems"].to_string();
             if problems.contains("stray_blocks") {
-                self.acknowledge_blocks_of_the_dead().await?;
+                self.acknowledge_stray_blocks().await?;
             }
             // The timeout error includes this status.
             bail!("{}", health.status)
@@ -178,7 +179,7 @@ impl ClusterPool {
     }
 }
 
-async fn succeed(arguments: &[&str]) -> Result<()> {
+async fn run_checked(arguments: &[&str]) -> Result<()> {
     let output = run(arguments).await?;
     ensure!(
         output.status.success(),

@@ -12,7 +12,7 @@ use crate::configuration::{self, MemberSettings};
 use crate::devnet::SimulatedNetwork;
 use crate::disk::LimitedDisk;
 use crate::node::NodeProcess;
-use crate::proxy::{Front, Ways, source_address};
+use crate::proxy::{Links, NodeProxy, source_address};
 use crate::switches::CLOCK_FILE_VARIABLE;
 
 /// Environment variable with the path of the file that injects disk faults.
@@ -34,7 +34,7 @@ pub struct Member {
     pub process: NodeProcess,
     address: SocketAddr,
     /// The proxy in front of the node; `None` in a cluster without proxies.
-    front: Option<Front>,
+    proxy: Option<NodeProxy>,
     /// The node's data disk, if it is size-limited.
     pub disk: Option<LimitedDisk>,
     directory: PathBuf,
@@ -45,7 +45,7 @@ impl Member {
         id: u64,
         root: &Path,
         options: &ClusterOptions,
-        ways: &Ways,
+        links: &Links,
         has_limited_disk: bool,
     ) -> Result<Self> {
         let directory = root.join(format!("node-{id}"));
@@ -60,11 +60,11 @@ impl Member {
             environment.push((FAULT_FILE_VARIABLE.to_owned(), fault_file));
         }
         if options.has_crash_file {
-            let crash_file = super::crash::file_in(root).display().to_string();
+            let crash_file = super::crash::crash_file(root).display().to_string();
             environment.push((CRASH_FILE_VARIABLE.to_owned(), crash_file));
         }
         if options.has_clock_file {
-            let [shared, own] = [root, &directory].map(super::clock::file_in);
+            let [shared, own] = [root, &directory].map(super::clock::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
         }
@@ -81,26 +81,26 @@ impl Member {
             std::fs::copy(program, &copy).context("copy the program")?;
             process = process.with_program(copy);
         }
-        let front = match options.is_plain {
+        let proxy = match options.is_plain {
             true => None,
             false => {
                 let backend = backend(process.addresses_file());
-                Some(Front::open(ways.clone(), id, backend).await?)
+                Some(NodeProxy::open(links.clone(), id, backend).await?)
             }
         };
         let process = Self {
             id,
-            address: match (&front, &host) {
-                (Some(front), _) => front.address(),
+            address: match (&proxy, &host) {
+                (Some(proxy), _) => proxy.address(),
                 (None, Some(host)) => (host.ip, PEER_PORT).into(),
                 (None, None) => free_address()?,
             },
-            front,
+            proxy,
             process,
             disk,
             directory,
         };
-        process.order_faults("")?;
+        process.set_faults("")?;
         Ok(process)
     }
 
@@ -108,13 +108,13 @@ impl Member {
         &self,
         options: &ClusterOptions,
         network: &SimulatedNetwork,
-        fronts: &[SocketAddr],
+        peer_addresses: &[SocketAddr],
     ) -> Result<()> {
-        let others = fronts.iter().copied();
+        let others = peer_addresses.iter().copied();
         let settings = MemberSettings {
             node_id: self.id,
             data_directory: "disk/data".into(),
-            listen: match &self.front {
+            listen: match &self.proxy {
                 Some(_) => SocketAddr::from(([127, 0, 0, 1], 0)),
                 None => self.address,
             },
@@ -124,7 +124,7 @@ impl Member {
                 None => source_address(self.id),
             },
             hosts: options.hosts.clone(),
-            peers: others.filter(|front| *front != self.address()).collect(),
+            peers: others.filter(|proxy| *proxy != self.address()).collect(),
             heartbeat_ms: options.heartbeat_ms,
             election_timeout_ms: options.election_timeout_ms,
             snapshot_entries: options.snapshot_entries,
@@ -161,7 +161,7 @@ impl Member {
     }
 
     /// Replaces the contents of the node's fault file. An empty string clears all faults.
-    pub fn order_faults(&self, lines: &str) -> Result<()> {
+    pub fn set_faults(&self, lines: &str) -> Result<()> {
         let file = self.directory.join("faults");
         let new = file.with_extension("new");
         std::fs::write(&new, lines).context("write the fault file")?;
@@ -179,8 +179,8 @@ impl Member {
         }
     }
 
-    pub(super) fn strangers(&self) -> u64 {
-        self.front.as_ref().map_or(0, Front::strangers)
+    pub(super) fn unknown_connections(&self) -> u64 {
+        self.proxy.as_ref().map_or(0, NodeProxy::unknown_connections)
     }
 
     /// Copies the data off the size-limited disk, which is unmounted when the test ends.

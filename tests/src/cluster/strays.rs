@@ -13,9 +13,9 @@ const STARTED: &str = "serving the admin socket";
 
 impl ClusterPool {
     /// Acknowledges all stray blocks. Fails if one is not explained by a killed node.
-    pub(super) async fn acknowledge_blocks_of_the_dead(&self) -> Result<()> {
+    pub(super) async fn acknowledge_stray_blocks(&self) -> Result<()> {
         let leader = self.member(self.leader().await?)?;
-        let strays = leader.process.tell_json(&["block", "list-stray"], &[])?;
+        let strays = leader.process.run_cli_json(&["block", "list-stray"], &[])?;
         let blocks = strays["blocks"].as_array().context("no blocks")?.iter();
         for block in blocks.filter(|block| block["acknowledged_by"].is_null()) {
             let hash = block["hash"].as_str().context("no hash")?;
@@ -25,14 +25,14 @@ impl ClusterPool {
                     !log.contains(&format!("block recorded block={hash}")),
                     "node {id} has recorded {hash}, and it is stray"
                 );
-                let (_, present) = log.rsplit_once(STARTED).context("no start is logged")?;
+                let (_, current_log) = log.rsplit_once(STARTED).context("no start is logged")?;
                 ensure!(
-                    !present.contains(&format!("block found block={hash}")),
+                    !current_log.contains(&format!("block found block={hash}")),
                     "node {id} has found {hash}, lives, and does not record it"
                 );
             }
-            let words = [hash, "--reason", "its node died before it was stored"];
-            leader.process.tell(&["block", "acknowledge"], &words)?;
+            let args = [hash, "--reason", "its node died before it was stored"];
+            leader.process.run_cli(&["block", "acknowledge"], &args)?;
         }
         Ok(())
     }

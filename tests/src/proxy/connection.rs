@@ -9,28 +9,33 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use super::{Backend, Passage, Way, Ways, reset};
+use super::{Backend, LinkState, Links, ProxyLink, reset};
 
 /// Maximum bytes per read.
-const PIECE_BYTES: usize = 16 * 1024;
+const CHUNK_BYTES: usize = 16 * 1024;
 /// Maximum chunks in flight. Beyond that the sender blocks, as with a full TCP window.
-const PIECES_MAX: usize = 64;
+const CHUNKS_MAX: usize = 64;
 
 /// Forwards a connection from node `link.0` to node `link.1` until one end closes it or the link
 /// breaks.
-pub(super) async fn carry(ways: Ways, link: (u64, u64), incoming: TcpStream, backend: Backend) {
+pub(super) async fn forward_connection(
+    links: Links,
+    link: (u64, u64),
+    incoming: TcpStream,
+    backend: Backend,
+) {
     let (from, to) = link;
-    let there = ways.watch(from, to);
-    let back = ways.watch(to, from);
+    let outbound = links.watch(from, to);
+    let inbound = links.watch(to, from);
     // Establishing a connection requires both directions.
     let opened = async {
-        open(there.clone()).await;
-        open(back.clone()).await;
+        wait_open(outbound.clone()).await;
+        wait_open(inbound.clone()).await;
     };
     tokio::select! {
         () = opened => {}
-        () = broken(there.clone()) => return reset(incoming),
-        () = broken(back.clone()) => return reset(incoming),
+        () = wait_broken(outbound.clone()) => return reset(incoming),
+        () = wait_broken(inbound.clone()) => return reset(incoming),
     }
     let outgoing = match backend() {
         Some(address) => TcpStream::connect(address).await,
@@ -43,65 +48,65 @@ pub(super) async fn carry(ways: Ways, link: (u64, u64), incoming: TcpStream, bac
     let _ = (incoming.set_nodelay(true), outgoing.set_nodelay(true));
     let (from_opener, to_opener) = incoming.into_split();
     let (from_target, to_target) = outgoing.into_split();
-    let carried = async {
+    let forwarded = async {
         tokio::try_join!(
-            pass(from_opener, to_target, there.clone(), ways.random(from, to)),
-            pass(from_target, to_opener, back.clone(), ways.random(to, from)),
+            forward_bytes(from_opener, to_target, outbound.clone(), links.random(from, to)),
+            forward_bytes(from_target, to_opener, inbound.clone(), links.random(to, from)),
         )
     };
     tokio::select! {
         // An error in one direction ends both, because dropping the streams closes them.
-        _ = carried => {}
-        () = broken(there.clone()) => {}
-        () = broken(back.clone()) => {}
+        _ = forwarded => {}
+        () = wait_broken(outbound.clone()) => {}
+        () = wait_broken(inbound.clone()) => {}
     }
 }
 
 /// Forwards one direction of a connection until it ends.
-async fn pass(
+async fn forward_bytes(
     mut reader: OwnedReadHalf,
     mut writer: OwnedWriteHalf,
-    way: watch::Receiver<Way>,
+    link: watch::Receiver<ProxyLink>,
     mut random: rand::rngs::StdRng,
 ) -> io::Result<()> {
-    let (sender, mut receiver) = mpsc::channel::<(Instant, Vec<u8>)>(PIECES_MAX);
-    let conditions = way.clone();
+    let (sender, mut receiver) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS_MAX);
+    let conditions = link.clone();
     let read = async move {
         let mut due = Instant::now();
         loop {
-            let mut piece = vec![0; PIECE_BYTES];
-            let count = reader.read(&mut piece).await?;
+            let mut chunk = vec![0; CHUNK_BYTES];
+            let count = reader.read(&mut chunk).await?;
             if count == 0 {
                 return Ok(());
             }
-            piece.truncate(count);
+            chunk.truncate(count);
             let latency: Duration = conditions.borrow().latency(&mut random);
             // Preserve the order of the bytes.
             due = due.max(Instant::now() + latency);
-            if sender.send((due, piece)).await.is_err() {
+            if sender.send((due, chunk)).await.is_err() {
                 return Ok(());
             }
         }
     };
     let write = async move {
-        while let Some((due, piece)) = receiver.recv().await {
+        while let Some((due, chunk)) = receiver.recv().await {
             tokio::time::sleep_until(due).await;
-            open(way.clone()).await;
-            writer.write_all(&piece).await?;
+            wait_open(link.clone()).await;
+            writer.write_all(&chunk).await?;
         }
-        open(way.clone()).await;
+        wait_open(link.clone()).await;
         writer.shutdown().await
     };
     tokio::try_join!(read, write).map(|_: ((), ())| ())
 }
 
 /// Waits until the link is open.
-async fn open(mut way: watch::Receiver<Way>) {
+async fn wait_open(mut link: watch::Receiver<ProxyLink>) {
     // The sender lives as long as any clone of `Links`.
-    let _ = way.wait_for(|way| way.passage == Passage::Open).await;
+    let _ = link.wait_for(|link| link.state == LinkState::Open).await;
 }
 
 /// Waits until the link is broken.
-async fn broken(mut way: watch::Receiver<Way>) {
-    let _ = way.wait_for(|way| way.passage == Passage::Broken).await;
+async fn wait_broken(mut link: watch::Receiver<ProxyLink>) {
+    let _ = link.wait_for(|link| link.state == LinkState::Broken).await;
 }

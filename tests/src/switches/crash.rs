@@ -22,7 +22,7 @@ pub(super) const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
 const PAUSE_PREFIX: &str = "pause:";
 
 /// Longer than it takes for a process-wide signal to stop every thread.
-const STOPPING: Duration = Duration::from_millis(50);
+const STOP_DELAY: Duration = Duration::from_millis(50);
 
 /// Builds the step hook from the values of the two variables. Fails if [`CRASH_VARIABLE`] names no
 /// step.
@@ -39,11 +39,11 @@ pub(super) fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result
     );
     Ok(Some(Arc::new(move |point| {
         if at == Some(point) {
-            end(point);
+            abort_at(point);
         }
-        match file.as_deref().and_then(|file| take(file, point)) {
-            Some(Order::End) => end(point),
-            Some(Order::Pause) => pause(point),
+        match file.as_deref().and_then(|file| claim_request(file, point)) {
+            Some(CrashAction::Abort) => abort_at(point),
+            Some(CrashAction::Pause) => pause(point),
             None => {}
         }
     })))
@@ -51,28 +51,28 @@ pub(super) fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result
 
 /// The action requested by a crash file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Order {
-    End,
+enum CrashAction {
+    Abort,
     Pause,
 }
 
-impl Order {
+impl CrashAction {
     fn parse(text: &str) -> anyhow::Result<(Self, PayoutPoint)> {
         let text = text.trim();
-        let (order, name) = match text.strip_prefix(PAUSE_PREFIX) {
+        let (action, name) = match text.strip_prefix(PAUSE_PREFIX) {
             Some(name) => (Self::Pause, name),
-            None => (Self::End, text),
+            None => (Self::Abort, text),
         };
-        Ok((order, name.parse().context(CRASH_FILE_VARIABLE)?))
+        Ok((action, name.parse().context(CRASH_FILE_VARIABLE)?))
     }
 }
 
 /// Claims the request in the file if it is for `point` and no other node has claimed it. The file's
 /// extension is changed to this process's id, so that the test can see which process acted.
-fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
+fn claim_request(file: &Path, point: PayoutPoint) -> Option<CrashAction> {
     let text = std::fs::read_to_string(file).ok()?;
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
-    let (order, wanted) = Order::parse(first)
+    let (action, wanted) = CrashAction::parse(first)
         .inspect_err(|error| tracing::error!(error = format!("{error:#}"), "unknown order"))
         .ok()?;
     if wanted != point {
@@ -88,10 +88,10 @@ fn take(file: &Path, point: PayoutPoint) -> Option<Order> {
     {
         tracing::error!(%error, "the next orders are lost");
     }
-    Some(order)
+    Some(action)
 }
 
-fn end(point: PayoutPoint) -> ! {
+fn abort_at(point: PayoutPoint) -> ! {
     eprintln!("raftpool: ending at {point}, as a switch for tests asks");
     std::process::abort();
 }
@@ -103,7 +103,7 @@ fn pause(point: PayoutPoint) {
         tracing::error!(%error, "this process cannot stop itself");
     }
     // The signal may reach another thread first; this one must not continue in the meantime.
-    std::thread::sleep(STOPPING);
+    std::thread::sleep(STOP_DELAY);
 }
 
 #[cfg(test)]
@@ -111,35 +111,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_taken_by_the_point_it_names_and_only_once() {
+    fn crash_file_is_claimed_once_at_the_named_point() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("crash");
         let point = PayoutPoint::BeforeSend;
-        assert_eq!(take(&file, point), None, "without a file");
-        for (text, order) in [("before-send", Order::End), ("pause:before-send\n", Order::Pause)] {
+        assert_eq!(claim_request(&file, point), None, "without a file");
+        for (text, action) in
+            [("before-send", CrashAction::Abort), ("pause:before-send\n", CrashAction::Pause)]
+        {
             std::fs::write(&file, text).unwrap();
-            assert_eq!(take(&file, PayoutPoint::AfterSend), None, "another point");
+            assert_eq!(claim_request(&file, PayoutPoint::AfterSend), None, "another point");
             assert!(file.is_file(), "{text}");
-            assert_eq!(take(&file, point), Some(order));
-            assert_eq!(take(&file, point), None, "it was taken");
+            assert_eq!(claim_request(&file, point), Some(action));
+            assert_eq!(claim_request(&file, point), None, "it was taken");
             let taken = file.with_extension(std::process::id().to_string());
             assert_eq!(std::fs::read_to_string(taken).unwrap(), text);
         }
     }
 
     #[test]
-    fn words_that_name_no_step_are_refused_with_the_known_ones() {
+    fn unknown_step_error_lists_valid_steps() {
         for text in ["", "before-lunch", "pause:", "pause:before-lunch"] {
-            let refused = format!("{:#}", Order::parse(text).unwrap_err());
-            assert!(refused.contains("before-send"), "{refused}");
-            assert!(refused.contains(CRASH_FILE_VARIABLE), "{refused}");
+            let error = format!("{:#}", CrashAction::parse(text).unwrap_err());
+            assert!(error.contains("before-send"), "{error}");
+            assert!(error.contains(CRASH_FILE_VARIABLE), "{error}");
         }
-        let refused = crash_hook(Some("before-lunch"), None).err().unwrap();
-        assert!(format!("{refused:#}").contains(CRASH_VARIABLE));
+        let error = crash_hook(Some("before-lunch"), None).err().unwrap();
+        assert!(format!("{error:#}").contains(CRASH_VARIABLE));
     }
 
     #[test]
-    fn only_a_switch_brings_a_hook() {
+    fn hook_is_installed_only_when_requested() {
         assert!(crash_hook(None, None).unwrap().is_none());
         assert!(crash_hook(Some("after-sign"), None).unwrap().is_some());
         let hook = crash_hook(None, Some("nowhere")).unwrap().unwrap();

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use raftpool_ledger::StateError;
 use raftpool_ledger::state::Overlay;
-use raftpool_ledger::testing::{spoil, spoil_miner};
+use raftpool_ledger::testing::{corrupt_digest, corrupt_miner};
 use raftpool_store::Fault;
 
 use crate::processes::MINERS;
@@ -21,26 +21,26 @@ const FAILURE: &str = "no space left on device, says the file of RAFTPOOL_TEST_F
 pub(super) struct Faults {
     file: Option<PathBuf>,
     /// The last contents of the file, so that each change is logged once.
-    known: Mutex<Known>,
+    cached: Mutex<Cached>,
     loses_unsynced: bool,
-    is_spoiled: AtomicBool,
+    is_corrupted: AtomicBool,
 }
 
 #[derive(Default)]
-struct Known {
+struct Cached {
     text: String,
-    lines: Lines,
+    faults: FaultSet,
 }
 
 /// The parsed lines of a fault file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-struct Lines {
+struct FaultSet {
     log_write_fails: bool,
     log_sync_fails: bool,
-    log_sync_takes: Duration,
+    log_sync_delay: Duration,
     state_write_fails: bool,
-    spoil_state: bool,
-    spoil_second_miner: bool,
+    corrupt_state: bool,
+    corrupt_second_miner: bool,
 }
 
 impl Faults {
@@ -49,11 +49,11 @@ impl Faults {
     pub(super) fn new(file: Option<PathBuf>, loses_unsynced: bool) -> anyhow::Result<Self> {
         let faults = Self {
             file,
-            known: Mutex::default(),
+            cached: Mutex::default(),
             loses_unsynced,
-            is_spoiled: AtomicBool::new(false),
+            is_corrupted: AtomicBool::new(false),
         };
-        Lines::parse(&faults.read()?)?;
+        FaultSet::parse(&faults.read()?)?;
         Ok(faults)
     }
 
@@ -69,24 +69,24 @@ impl Faults {
     }
 
     /// Returns the faults currently in the file. An invalid file is logged and treated as empty.
-    fn present(&self) -> Lines {
+    fn current(&self) -> FaultSet {
         let text = match self.read() {
             Ok(text) => text,
             Err(error) => {
                 tracing::error!(error = format!("{error:#}"), "faults for a test are unknown");
-                return Lines::default();
+                return FaultSet::default();
             }
         };
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.text != text {
-            known.lines = Lines::parse(&text).unwrap_or_else(|error| {
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        if cached.text != text {
+            cached.faults = FaultSet::parse(&text).unwrap_or_else(|error| {
                 tracing::error!(error = format!("{error:#}"), "faults for a test are unknown");
-                Lines::default()
+                FaultSet::default()
             });
-            tracing::warn!(faults = ?known.lines, "faults for a test have changed");
-            known.text = text;
+            tracing::warn!(faults = ?cached.faults, "faults for a test have changed");
+            cached.text = text;
         }
-        known.lines
+        cached.faults
     }
 }
 
@@ -99,51 +99,51 @@ fn fail(is_failing: bool) -> io::Result<()> {
 
 impl Fault for Faults {
     fn before_log_write(&self) -> io::Result<()> {
-        fail(self.present().log_write_fails)
+        fail(self.current().log_write_fails)
     }
 
     fn before_log_sync(&self) -> io::Result<()> {
-        let present = self.present();
-        std::thread::sleep(present.log_sync_takes);
-        fail(present.log_sync_fails)
+        let current = self.current();
+        std::thread::sleep(current.log_sync_delay);
+        fail(current.log_sync_fails)
     }
 
     fn before_state_write(&self) -> io::Result<()> {
-        fail(self.present().state_write_fails)
+        fail(self.current().state_write_fails)
     }
 
     fn loses_unsynced(&self) -> bool {
         self.loses_unsynced
     }
 
-    /// Corrupts the ledger as a bit flip would. `spoil_state` applies once per process, and has no
-    /// visible effect other than a diverging digest.
+    /// Corrupts the ledger as a bit flip would. `corrupt_state` applies once per process, and has
+    /// no visible effect other than a diverging digest.
     fn after_apply(&self, _index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
-        let present = self.present();
-        if present.spoil_second_miner {
-            spoil_miner(state, MINERS[1])?;
+        let current = self.current();
+        if current.corrupt_second_miner {
+            corrupt_miner(state, MINERS[1])?;
         }
-        match present.spoil_state && !self.is_spoiled.swap(true, Ordering::Relaxed) {
-            true => spoil(state),
+        match current.corrupt_state && !self.is_corrupted.swap(true, Ordering::Relaxed) {
+            true => corrupt_digest(state),
             false => Ok(()),
         }
     }
 }
 
-impl Lines {
+impl FaultSet {
     fn parse(text: &str) -> anyhow::Result<Self> {
-        let mut lines = Self::default();
+        let mut faults = Self::default();
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
             match (line, line.strip_prefix("log_sync_ms=")) {
-                ("log_write_fails", _) => lines.log_write_fails = true,
-                ("log_sync_fails", _) => lines.log_sync_fails = true,
-                ("state_write_fails", _) => lines.state_write_fails = true,
-                ("spoil_state", _) => lines.spoil_state = true,
-                ("spoil_second_miner", _) => lines.spoil_second_miner = true,
+                ("log_write_fails", _) => faults.log_write_fails = true,
+                ("log_sync_fails", _) => faults.log_sync_fails = true,
+                ("state_write_fails", _) => faults.state_write_fails = true,
+                ("spoil_state", _) => faults.corrupt_state = true,
+                ("spoil_second_miner", _) => faults.corrupt_second_miner = true,
                 (_, Some(milliseconds)) => {
                     let milliseconds = milliseconds.parse();
                     let milliseconds = milliseconds.with_context(|| line.to_owned())?;
-                    lines.log_sync_takes = Duration::from_millis(milliseconds);
+                    faults.log_sync_delay = Duration::from_millis(milliseconds);
                 }
                 _ => bail!(
                     "`{line}` is none of log_write_fails, log_sync_fails, log_sync_ms=N, \
@@ -151,7 +151,7 @@ impl Lines {
                 ),
             }
         }
-        Ok(lines)
+        Ok(faults)
     }
 }
 
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_come_and_go_with_the_lines_of_the_file() {
+    fn faults_follow_file_contents() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let faults = Faults::new(Some(file.clone()), false).unwrap();
@@ -195,32 +195,32 @@ mod tests {
     }
 
     #[test]
-    fn state_is_spoiled_once_and_only_when_asked() {
+    fn state_is_corrupted_once_and_only_on_request() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let faults = Faults::new(Some(file.clone()), false).unwrap();
         let base = MemoryState::default();
         let mut state = Overlay::new(&base);
-        let mut is_spoiled = |index| {
+        let mut is_corrupted = |index| {
             let digest = |state: &Overlay<'_>| LedgerView::new(state).digest().unwrap();
             let before = digest(&state);
             faults.after_apply(index, &mut state).unwrap();
             digest(&state) != before
         };
-        assert!(!is_spoiled(1));
+        assert!(!is_corrupted(1));
         std::fs::write(&file, "spoil_state").unwrap();
-        assert!(is_spoiled(2));
-        assert!(!is_spoiled(3));
+        assert!(is_corrupted(2));
+        assert!(!is_corrupted(3));
     }
 
     #[test]
-    fn unknown_lines_are_refused() {
+    fn unknown_lines_are_rejected() {
         for text in ["log_sync_ms=soon", "log_sync_ms", "fails"] {
-            let refused = format!("{:#}", Lines::parse(text).unwrap_err());
-            assert!(refused.contains(text), "{refused}");
+            let error = format!("{:#}", FaultSet::parse(text).unwrap_err());
+            assert!(error.contains(text), "{error}");
         }
-        let both = Lines::parse(" log_sync_ms=5 \n\nspoil_state\n").unwrap();
-        assert_eq!(both.log_sync_takes, Duration::from_millis(5));
-        assert!(both.spoil_state);
+        let both = FaultSet::parse(" log_sync_ms=5 \n\nspoil_state\n").unwrap();
+        assert_eq!(both.log_sync_delay, Duration::from_millis(5));
+        assert!(both.corrupt_state);
     }
 }

@@ -74,7 +74,7 @@ impl Sabotaged {
         let index = index.map_err(|error| ProposeError::Unknown(error.to_string()))?;
         let outcome = Outcome::SharesCredited {
             credited: u32::try_from(shares).unwrap_or(u32::MAX),
-            refused: Vec::new(),
+            rejected: Vec::new(),
         };
         let term = self.cluster.leadership().term;
         Ok(Committed { index, term, outcome })
@@ -129,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    async fn founded() -> Arc<MemoryCluster> {
+    async fn bootstrapped() -> Arc<MemoryCluster> {
         let cluster = Arc::new(MemoryCluster::new());
         let settings = compose("test", 1, change_settings(sample_settings()));
         cluster.propose(settings).await.unwrap();
@@ -146,12 +146,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn shares_are_acknowledged_before_they_are_committed_and_also_when_they_never_are() {
-        let cluster = founded().await;
+    async fn shares_are_acknowledged_before_commit_even_if_lost() {
+        let cluster = bootstrapped().await;
         let sabotaged = Sabotaged::new(cluster.clone(), Sabotage::AcknowledgeBeforeCommit);
         let committed = sabotaged.propose(batch(1)).await.unwrap();
         assert_eq!((committed.index, committed.term), (1, 1), "the present");
-        let expected = Outcome::SharesCredited { credited: 2, refused: vec![] };
+        let expected = Outcome::SharesCredited { credited: 2, rejected: vec![] };
         assert_eq!(committed.outcome, expected);
         assert_eq!(credited(&cluster), 0);
         while credited(&cluster) == 0 {
@@ -167,12 +167,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn batch_proposed_twice_is_credited_twice_without_the_filter_alone() {
+    async fn repeated_batch_is_credited_twice_only_without_filter() {
         for (sabotage, expected) in
             [(None, 2), (Some(Sabotage::NoFsync), 2), (Some(Sabotage::NoDuplicateFilter), 4)]
         {
-            let cluster = founded().await;
-            let wrapped = super::super::wrap_as(cluster.clone(), sabotage);
+            let cluster = bootstrapped().await;
+            let wrapped = super::super::wrap_with_sabotage(cluster.clone(), sabotage);
             for _ in 0..2 {
                 wrapped.propose(batch(7)).await.unwrap();
             }
@@ -181,11 +181,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_no_batch_of_shares_goes_its_way() {
+    async fn other_commands_pass_through() {
         let all =
             [Sabotage::AcknowledgeBeforeCommit, Sabotage::NoFsync, Sabotage::NoDuplicateFilter];
         for sabotage in all {
-            let cluster = founded().await;
+            let cluster = bootstrapped().await;
             let sabotaged = Sabotaged::new(cluster.clone(), sabotage);
             let mut settings = sample_settings();
             settings.pplns_fee_bps += 1;
@@ -200,9 +200,9 @@ mod tests {
     }
 
     #[test]
-    fn sabotage_has_the_names_that_are_told() {
-        let refused = "no-sync".parse::<Sabotage>().unwrap_err().to_string();
-        let names = refused.split(" is none of ").nth(1).unwrap();
+    fn error_lists_all_valid_sabotage_names() {
+        let error = "no-sync".parse::<Sabotage>().unwrap_err().to_string();
+        let names = error.split(" is none of ").nth(1).unwrap();
         for name in names.split(", ") {
             name.parse::<Sabotage>().unwrap();
         }

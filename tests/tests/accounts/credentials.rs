@@ -4,13 +4,13 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::Visitor;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::account::TestBrowser;
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{Pool, PoolOptions};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_wallet_password_never_reaches_the_mail_server_and_the_node_still_runs() -> Result<()> {
+async fn wallet_password_is_never_sent_to_mail_server() -> Result<()> {
     let server = TcpListener::bind("127.0.0.1:0")?;
     server.set_nonblocking(true)?;
     let pool = Pool::start(PoolOptions {
@@ -23,24 +23,24 @@ async fn the_wallet_password_never_reaches_the_mail_server_and_the_node_still_ru
         ..PoolOptions::default()
     })
     .await?;
-    holds(&pool.node_log(), "notification channel disabled")?;
+    ensure_contains(&pool.node_log(), "notification channel disabled")?;
 
     let file = pool.config_file().display().to_string();
-    for words in [
+    for args in [
         &["config", "check", &file][..],
         &["doctor", &file],
         &["notice", "test", &file, "--to=miner@example.org"],
     ] {
-        let output = run(words)?;
-        ensure!(!output.status.success(), "{words:?} succeeded");
+        let output = run(args)?;
+        ensure!(!output.status.success(), "{args:?} succeeded");
         let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
-        holds(&printed, "the same secret as wallet.password_file")?;
+        ensure_contains(&printed, "the same secret as wallet.password_file")?;
     }
 
     let api = pool.node.addresses().context("no API")?.api;
-    let mut visitor = Visitor::register(api, "miner").await?;
+    let mut browser = TestBrowser::register(api, "miner").await?;
     let contact = json!({"way": "mail", "to": "miner@example.org"});
-    let reply = visitor.send("POST", "/contacts", contact).await?;
+    let reply = browser.send("POST", "/contacts", contact).await?;
     ensure!((400..500).contains(&reply.status), "{reply:?}");
     let connection = server.accept().map(drop).map_err(|error| error.kind());
     ensure!(connection == Err(ErrorKind::WouldBlock), "{connection:?}");

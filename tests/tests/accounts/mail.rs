@@ -4,7 +4,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::processes::DEADLINE;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -12,7 +12,7 @@ use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::scene::text;
+use super::fixture::text;
 
 const SCRIPT: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../node/notify/tests/notify/smtp_server.py");
@@ -79,28 +79,28 @@ password_file = "{directory}/password"
     }
 
     /// Waits for a mail to `to` that contains `expected` anywhere.
-    pub async fn mail(&mut self, to: &str, words: &str) -> Result<Value> {
+    pub async fn mail(&mut self, to: &str, expected: &str) -> Result<Value> {
         loop {
-            let is_it = |mail: &Value| mail["to"] == to && mail.to_string().contains(words);
-            if let Some(place) = self.unread.iter().position(is_it) {
-                return Ok(self.unread.remove(place));
+            let is_match = |mail: &Value| mail["to"] == to && mail.to_string().contains(expected);
+            if let Some(index) = self.unread.iter().position(is_match) {
+                return Ok(self.unread.remove(index));
             }
             let line = timeout(MAIL_DEADLINE, self.lines.next_line()).await;
             let line =
-                line.with_context(|| format!("no `{words}` to {to} in {:#?}", self.unread))??;
+                line.with_context(|| format!("no `{expected}` to {to} in {:#?}", self.unread))??;
             self.unread.push(serde_json::from_str(&line.context("the server has ended")?)?);
         }
     }
 
     /// Adds a mail contact to an account, and confirms it with the code that is sent to it.
-    pub async fn confirm(&mut self, visitor: &mut Visitor, to: &str) -> Result<()> {
-        let added = visitor.send("POST", "/contacts", json!({"way": "mail", "to": to}));
+    pub async fn confirm(&mut self, browser: &mut TestBrowser, to: &str) -> Result<()> {
+        let added = browser.send("POST", "/contacts", json!({"way": "mail", "to": to}));
         let added = added.await?.expect(201)?;
         ensure!(added["sending"]["result"] == "sent", "{added}");
-        let letter = text(&self.mail(to, "").await?["text"])?;
-        let code = letter.split_whitespace().next().context("no code")?;
+        let body = text(&self.mail(to, "").await?["text"])?;
+        let code = body.split_whitespace().next().context("no code")?;
         let path = format!("/contacts/{}/confirmation", added["id"]);
-        let confirmed = visitor.send("PUT", &path, json!({"code": code})).await?;
+        let confirmed = browser.send("PUT", &path, json!({"code": code})).await?;
         confirmed.expect(204).map(drop)
     }
 }

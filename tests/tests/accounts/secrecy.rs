@@ -8,106 +8,105 @@ use anyhow::{Context, Result, ensure};
 use flate2::read::GzDecoder;
 use raftpool_ledger::state::Direction;
 use raftpool_ledger::{StateError, StateRead};
-use raftpool_store::{StillBooks, list_backups, verify_backup};
-use raftpool_tests::account::{KEY_FILE, PASSWORD, Visitor};
+use raftpool_store::{OfflineLedger, list_backups, verify_backup};
+use raftpool_tests::account::{KEY_FILE, PASSWORD, TestBrowser};
 use raftpool_tests::cluster::Member;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::story::{Through, find_block, mine_until_quiet};
+use raftpool_tests::scenario::{PoolView, find_block, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
+use super::fixture::{TotpApp, api, panel, text, three_nodes};
 use super::mail::{MailServer, RELAY_PASSWORD};
-use super::scene::{App, api, panel, text, three_nodes};
 
 const NAME: &str = "in-plain-sight";
 const MAILBOX: &str = "hidden.mailbox@mail.example";
 /// The server rejects this address and quotes it in its response.
-const REFUSED_MAILBOX: &str = "nobody.hidden@mail.example";
+const REJECTED_MAILBOX: &str = "nobody.hidden@mail.example";
 const WRONG_PASSWORD: &str = "the password of another site";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_secret_or_contact_is_in_a_log_data_directory_backup_export_or_support_archive()
--> Result<()> {
+async fn secrets_and_contacts_never_appear_in_node_output() -> Result<()> {
     let mut server = MailServer::start().await?;
     let backup = "[backup]\ndirectory = \"backups\"\nafter_payouts = false\n";
     let pool = three_nodes(server.sections() + backup).await?;
     let member = pool.member(1)?;
     let (network, node) = (&pool.network, &member.process);
     network.control("produce_blocks", json!({"count": 2})).await?;
-    let mut visitor = Visitor::register(api(node)?, NAME).await?;
-    let mut secrets = entrust(&mut visitor, &mut server, &member).await?;
+    let mut browser = TestBrowser::register(api(node)?, NAME).await?;
+    let mut secrets = submit_secrets(&mut browser, &mut server, &member).await?;
     let keys = std::fs::read_to_string(pool.root().join(KEY_FILE))?;
     let key = keys.trim().rsplit(':').next().context("a key")?;
     let key = key.split(' ').next().context("its digits")?;
     secrets.0.extend([key.into(), hex::decode(key)?]);
 
-    find_block(Through { network, node }).await?;
+    find_block(PoolView { network, node }).await?;
     let address = format!("/addresses/{}", MINERS[0]);
-    visitor.send("PUT", &address, Value::Null).await?.expect(204)?;
-    mine_until_quiet(Through { network, node }).await?;
+    browser.send("PUT", &address, Value::Null).await?.expect(204)?;
+    mine_until_paid(PoolView { network, node }).await?;
     server.mail(MAILBOX, " XEL").await?;
 
-    let own = visitor.get("/export").await?.expect(200)?.to_string();
-    secrets.are_not_in("the account's export", own.as_bytes(), NAME)?;
-    let export = node.tell(&["ledger", "export"], &[])?;
-    secrets.are_not_in("the export", export.as_bytes(), MINERS[0])?;
-    secrets.are_not_in("the archive", &support_archive(&member)?, "relay-user")?;
+    let own = browser.get("/export").await?.expect(200)?.to_string();
+    secrets.check_absent("the account's export", own.as_bytes(), NAME)?;
+    let export = node.run_cli(&["ledger", "export"], &[])?;
+    secrets.check_absent("the export", export.as_bytes(), MINERS[0])?;
+    secrets.check_absent("the archive", &support_archive(&member)?, "relay-user")?;
     for member in pool.members() {
         // Reading an account forces the node's ledger to catch up.
-        visitor.at(api(&member.process)?).get("").await?.expect(200)?;
+        browser.with_node(api(&member.process)?).get("").await?.expect(200)?;
     }
     wait::until("a backup is made", DEADLINE, || async {
-        node.tell(&["backup", "create"], &[]).map(Some)
+        node.run_cli(&["backup", "create"], &[]).map(Some)
     })
     .await?;
     for member in pool.members() {
         ensure!(member.process.stop().await, "it did not stop cleanly");
         let log = member.process.log();
-        secrets.are_not_in("the log", log.as_bytes(), "node is listening")?;
-        secrets.are_not_in("a node's files", &files(member.directory())?, NAME)?;
-        let books = StillBooks::open(&member.data_directory())?.context("no books")?;
-        secrets.are_not_in("the books", &books.read(records)?, NAME)?;
+        secrets.check_absent("the log", log.as_bytes(), "node is listening")?;
+        secrets.check_absent("a node's files", &files(member.directory())?, NAME)?;
+        let ledger = OfflineLedger::open(&member.data_directory())?.context("no books")?;
+        secrets.check_absent("the books", &ledger.read(records)?, NAME)?;
     }
     let mut backed_up = Vec::new();
     for backup in list_backups(&member.directory().join("backups"))? {
         backed_up.extend(verify_backup(&backup.path, records)?.1);
     }
-    secrets.are_not_in("the backups", &backed_up, NAME)
+    secrets.check_absent("the backups", &backed_up, NAME)
 }
 
 /// Submits one secret of each kind, including through requests that fail.
-async fn entrust(
-    visitor: &mut Visitor,
+async fn submit_secrets(
+    client: &mut TestBrowser,
     server: &mut MailServer,
     member: &Member,
 ) -> Result<Secrets> {
-    let known = [PASSWORD, WRONG_PASSWORD, RELAY_PASSWORD, MAILBOX, REFUSED_MAILBOX];
+    let known = [PASSWORD, WRONG_PASSWORD, RELAY_PASSWORD, MAILBOX, REJECTED_MAILBOX];
     let mut texts = Vec::from(known.map(str::to_owned));
-    server.confirm(visitor, MAILBOX).await?;
-    let refused = json!({"way": "mail", "to": REFUSED_MAILBOX});
-    let added = visitor.send("POST", "/contacts", refused).await?.expect(201)?;
+    server.confirm(client, MAILBOX).await?;
+    let rejected = json!({"way": "mail", "to": REJECTED_MAILBOX});
+    let added = client.send("POST", "/contacts", rejected).await?.expect(201)?;
     ensure!(added["sending"]["result"] == "failed", "{added}");
     for path in ["/tokens", "/links"] {
-        let made = visitor.send("POST", path, json!({"label": "garage"})).await?;
-        texts.push(text(&made.expect(201)?["secret"])?);
+        let created = client.send("POST", path, json!({"label": "garage"})).await?;
+        texts.push(text(&created.expect(201)?["secret"])?);
     }
-    let app = App::set_up(visitor).await?;
-    let mut other = Visitor::new(visitor.node);
-    other.log_in(NAME, WRONG_PASSWORD).await?.is_refused("login_wrong")?;
+    let app = TotpApp::set_up(client).await?;
+    let mut other = TestBrowser::new(client.node);
+    other.log_in(NAME, WRONG_PASSWORD).await?.expect_error("login_wrong")?;
     let body = json!({"name": NAME, "password": PASSWORD, "code": app.recovery_codes[0]});
     other.send("POST", "/session", body).await?.expect(201)?;
     other.send("POST", "/reset-mail", json!({"name": NAME})).await?.expect(202)?;
-    let letter = text(&server.mail(MAILBOX, "/account/reset#").await?["text"])?;
-    let mut words = letter.split_whitespace();
-    let (_, reset) = words.find_map(|word| word.split_once("/reset#")).context("no link")?;
+    let mail_text = text(&server.mail(MAILBOX, "/account/reset#").await?["text"])?;
+    let mut tokens = mail_text.split_whitespace();
+    let (_, reset) = tokens.find_map(|token| token.split_once("/reset#")).context("no link")?;
 
-    let made = member.process.tell(&["account", "create"], &["boss", "--role", "owner"])?;
-    let mut owner = Visitor::new(panel(&member.process)?);
-    owner.log_in("boss", made.trim()).await?.expect(201)?;
-    for browser in [&*visitor, &other, &owner] {
+    let created = member.process.run_cli(&["account", "create"], &["boss", "--role", "owner"])?;
+    let mut owner = TestBrowser::new(panel(&member.process)?);
+    owner.log_in("boss", created.trim()).await?.expect(201)?;
+    for browser in [&*client, &other, &owner] {
         texts.push(browser.cookie.split_once('=').context("a cookie")?.1.into());
     }
-    texts.extend([reset.into(), made.trim().into(), app.shown]);
+    texts.extend([reset.into(), created.trim().into(), app.secret_base32]);
     texts.extend(app.recovery_codes.iter().map(|code| code.replace('-', "")));
     texts.extend(app.recovery_codes);
     let texts = texts.into_iter().map(String::into_bytes);
@@ -119,15 +118,15 @@ struct Secrets(Vec<Vec<u8>>);
 impl Secrets {
     /// Checks that `content` contains no secret, ignoring case. `control` is a non-secret that must
     /// be present, to prove that the search works.
-    fn are_not_in(&self, place: &str, content: &[u8], control: &str) -> Result<()> {
+    fn check_absent(&self, location: &str, content: &[u8], control: &str) -> Result<()> {
         // Map each byte to a character, because string search is much faster than byte search.
         let letters = |bytes: &[u8]| -> String {
             bytes.iter().map(|byte| char::from(byte.to_ascii_lowercase())).collect()
         };
         let content = letters(content);
-        ensure!(content.contains(control), "not even `{control}` is in {place}");
+        ensure!(content.contains(control), "not even `{control}` is in {location}");
         for secret in self.0.iter().map(|secret| letters(secret)) {
-            ensure!(!content.contains(&secret), "{secret:?} is in {place}");
+            ensure!(!content.contains(&secret), "{secret:?} is in {location}");
         }
         Ok(())
     }
@@ -162,7 +161,7 @@ fn support_archive(member: &Member) -> Result<Vec<u8>> {
     let [log, archive] =
         ["log", "archive"].map(|name| directory.path().join(name).display().to_string());
     std::fs::write(&log, member.process.log() + RELAY_PASSWORD)?;
-    member.process.tell(&["support-dump"], &["--log", &log, "--output", &archive])?;
+    member.process.run_cli(&["support-dump"], &["--log", &log, "--output", &archive])?;
     let mut unpacked = Vec::new();
     GzDecoder::new(std::fs::File::open(archive)?).read_to_end(&mut unpacked)?;
     Ok(unpacked)

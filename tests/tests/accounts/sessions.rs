@@ -4,33 +4,33 @@ use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use raftpool_tests::account::{PASSWORD, Visitor};
+use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::ClusterPool;
 use serde_json::json;
 
-use super::scene::{App, api, three_nodes};
+use super::fixture::{TotpApp, api, three_nodes};
 
 const NEW_PASSWORD: &str = "nine fans turn in the attic";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_begins_once_ends_everywhere_and_outlives_its_node() -> Result<()> {
+async fn sessions_are_consistent_across_the_cluster() -> Result<()> {
     let pool = three_nodes(String::new()).await?;
     let members = pool.members();
     let nodes = members.iter().map(|member| api(&member.process));
     let nodes = nodes.collect::<Result<Vec<_>>>()?;
-    a_code_at_all_nodes_at_once_opens_one_session(&nodes).await?;
-    a_changed_password_ends_the_other_sessions_everywhere(&nodes).await?;
-    nobody_is_logged_out_by_the_death_of_the_leader_that_served(&pool).await
+    concurrent_use_of_one_code_opens_one_session(&nodes).await?;
+    password_change_ends_other_sessions_on_all_nodes(&nodes).await?;
+    session_survives_leader_crash(&pool).await
 }
 
-async fn a_code_at_all_nodes_at_once_opens_one_session(nodes: &[SocketAddr]) -> Result<()> {
-    let mut first = Visitor::register(nodes[0], "racer").await?;
-    let app = App::set_up(&mut first).await?;
+async fn concurrent_use_of_one_code_opens_one_session(nodes: &[SocketAddr]) -> Result<()> {
+    let mut first = TestBrowser::register(nodes[0], "racer").await?;
+    let app = TotpApp::set_up(&mut first).await?;
     let body = json!({"name": "racer", "password": PASSWORD, "code": app.next_code()});
-    let tries = nodes
+    let attempts = nodes
         .iter()
-        .map(async |node| Visitor::new(*node).send("POST", "/session", body.clone()).await);
-    let replies = try_join_all(tries).await?;
+        .map(async |node| TestBrowser::new(*node).send("POST", "/session", body.clone()).await);
+    let replies = try_join_all(attempts).await?;
     let mut statuses: Vec<u16> = replies.iter().map(|reply| reply.status).collect();
     statuses.sort_unstable();
     ensure!(statuses == [201, 401, 401], "{replies:?}");
@@ -40,37 +40,35 @@ async fn a_code_at_all_nodes_at_once_opens_one_session(nodes: &[SocketAddr]) -> 
     Ok(())
 }
 
-async fn a_changed_password_ends_the_other_sessions_everywhere(nodes: &[SocketAddr]) -> Result<()> {
-    let mut changing = Visitor::register(nodes[0], "changer").await?;
-    let mut other = Visitor::new(nodes[1]);
+async fn password_change_ends_other_sessions_on_all_nodes(nodes: &[SocketAddr]) -> Result<()> {
+    let mut changing = TestBrowser::register(nodes[0], "changer").await?;
+    let mut other = TestBrowser::new(nodes[1]);
     other.log_in("changer", PASSWORD).await?.expect(201)?;
     for node in nodes {
-        other.at(*node).get("").await?.expect(200)?;
+        other.with_node(*node).get("").await?.expect(200)?;
     }
     let body = json!({"password": NEW_PASSWORD});
     changing.send("PUT", "/password", body).await?.expect(204)?;
     for node in nodes.iter().rev() {
-        other.at(*node).get("").await?.is_refused("login_required")?;
-        changing.at(*node).get("").await?.expect(200)?;
+        other.with_node(*node).get("").await?.expect_error("login_required")?;
+        changing.with_node(*node).get("").await?.expect(200)?;
     }
-    let mut third = Visitor::new(nodes[2]);
-    third.log_in("changer", PASSWORD).await?.is_refused("login_wrong")?;
+    let mut third = TestBrowser::new(nodes[2]);
+    third.log_in("changer", PASSWORD).await?.expect_error("login_wrong")?;
     third.log_in("changer", NEW_PASSWORD).await?.expect(201).map(drop)
 }
 
-async fn nobody_is_logged_out_by_the_death_of_the_leader_that_served(
-    pool: &ClusterPool,
-) -> Result<()> {
+async fn session_survives_leader_crash(pool: &ClusterPool) -> Result<()> {
     let leader = pool.member(pool.leader().await?)?;
-    let visitor = Visitor::register(api(&leader.process)?, "stayer").await?;
+    let browser = TestBrowser::register(api(&leader.process)?, "stayer").await?;
     leader.process.kill().await;
     let survivors = pool.running().await;
     ensure!(survivors.len() == 2);
     for member in survivors {
-        let mut visitor = visitor.at(api(&member.process)?);
-        ensure!(visitor.get("").await?.expect(200)?["name"] == "stayer");
+        let mut browser = browser.with_node(api(&member.process)?);
+        ensure!(browser.get("").await?.expect(200)?["name"] == "stayer");
         let group = json!({"name": format!("made on node {}", member.id)});
-        visitor.send("POST", "/groups", group).await?.expect(201)?;
+        browser.send("POST", "/groups", group).await?.expect(201)?;
     }
     Ok(())
 }

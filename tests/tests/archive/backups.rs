@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers};
+use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage, Table};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
@@ -17,8 +17,8 @@ use raftpool_ledger::{COMMAND_VERSION, Cluster, StateError, StateRead};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::{
-    ARCHIVE_ATTACHMENT, Attachment, BackupRequest, Founding, Identity, OnFatal, SkippedFile,
-    StillBooks, StoreOptions, restore_backup, verify_backup,
+    ARCHIVE_ATTACHMENT, Attachment, BackupRequest, Bootstrap, Identity, OfflineLedger, OnFatal,
+    SkippedFile, StoreOptions, restore_backup, verify_backup,
 };
 use raftpool_tests::history::{History, NEW_YEAR, address};
 use tempfile::TempDir;
@@ -26,8 +26,7 @@ use tempfile::TempDir;
 const MINERS: u64 = 3;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pruned_history_is_restored_and_a_damaged_file_never_replaces_an_intact_one() -> Result<()>
-{
+async fn restore_recovers_pruned_history_and_keeps_intact_files() -> Result<()> {
     let mut pool = Pool::with_january_pruned().await?;
     let (lines, credits) = (pool.name(Table::Lines)?, pool.name(Table::Credits)?);
     let root = pool.root.path().to_owned();
@@ -47,9 +46,9 @@ async fn pruned_history_is_restored_and_a_damaged_file_never_replaces_an_intact_
     // Once the node is repaired, a restore into an empty directory has everything.
     fs::write(root.join(&lines), &intact[0])?;
     fs::write(root.join(&credits), &intact[1])?;
-    let (whole, missing) = pool.back_up().await?;
+    let (complete, missing) = pool.back_up().await?;
     ensure!(missing.is_empty(), "{missing:?}");
-    let (data, skipped) = pool.restore(&whole, "empty")?;
+    let (data, skipped) = pool.restore(&complete, "empty")?;
     ensure!(skipped.is_empty(), "{skipped:?}");
     pool.check(&data, "empty")?;
     let (data, skipped) = pool.restore(&partial, "empty")?;
@@ -60,13 +59,13 @@ async fn pruned_history_is_restored_and_a_damaged_file_never_replaces_an_intact_
     // The intact copies outlive the backup that stored them, and repair the node's directory.
     flip_a_bit(&root.join(&lines))?;
     fs::remove_file(root.join(&credits))?;
-    let mut newest = whole.clone();
+    let mut newest = complete.clone();
     for _ in 0..3 {
         let (path, missing) = pool.back_up().await?;
         ensure!(missing.is_empty(), "{missing:?}");
         newest = path;
     }
-    ensure!(!whole.exists());
+    ensure!(!complete.exists());
     let (data, skipped) = pool.restore(&newest, ".")?;
     ensure!(skipped.is_empty(), "{skipped:?}");
     pool.check(&data, ".")?;
@@ -103,9 +102,9 @@ impl Pool {
         node.finalize(COMMAND_VERSION, "test", "a new ledger").await?;
         let settings = Settings { history_days: 100, ..sample_settings() };
         let mut days = History::begin(node.clone(), settings, NEW_YEAR, (MINERS, 1)).await?;
-        days.pass(133).await?;
+        days.advance_days(133).await?;
         let history = read(&*node, |state| history_of(state, &archive))?;
-        let mut keeper = Keeper::new(KeeperParts {
+        let mut archiver = Archiver::new(ArchiverDeps {
             coin: CoinId::DEFAULT,
             coin_name: "xelis".into(),
             cluster: node.clone(),
@@ -114,11 +113,11 @@ impl Pool {
             peers: Arc::new(Standalone),
             remote: None,
             scrub_interval: Duration::MAX,
-            patience: Duration::ZERO,
+            grace_period: Duration::ZERO,
             step_hook: None,
         });
         while days.writer.view(|view| view.archive_step())?.is_some() {
-            let report = keeper.round().await;
+            let report = archiver.round().await;
             ensure!(report.stalled.is_none(), "{report:?}");
         }
         let segment = days.writer.view(|view| view.segment(1))?;
@@ -138,7 +137,7 @@ impl Pool {
         self.step += 1;
         let request = BackupRequest {
             directory: self.root.path().join("backups"),
-            made_at_ms: 1_000 + self.step,
+            created_at_ms: 1_000 + self.step,
             program: "test".into(),
             kept_max: 2,
             attachments: vec![archive_in(self.root.path())],
@@ -151,20 +150,24 @@ impl Pool {
 
     /// Restores into a new data directory, with the archive under `subdirectory`. Returns the data
     /// directory and the skipped files.
-    fn restore(&mut self, backup: &Path, place: &str) -> Result<(PathBuf, Vec<SkippedFile>)> {
+    fn restore(
+        &mut self,
+        backup: &Path,
+        subdirectory: &str,
+    ) -> Result<(PathBuf, Vec<SkippedFile>)> {
         self.step += 1;
         let data = self.root.path().join(format!("data-{}", self.step));
         let options = StoreOptions::new(&data, identity(2), on_fatal());
-        let founding = Founding { peer_address: String::new(), commands: Vec::new() };
-        let archive = [archive_in(&self.root.path().join(place))];
-        let skipped = restore_backup(backup, &options, &founding, &archive, &|_, _| {})?;
+        let bootstrap = Bootstrap { peer_address: String::new(), commands: Vec::new() };
+        let archive = [archive_in(&self.root.path().join(subdirectory))];
+        let skipped = restore_backup(backup, &options, &bootstrap, &archive, &|_, _| {})?;
         Ok((data, skipped))
     }
 
     /// Verifies a restored ledger and its archive, and compares the history that they serve.
-    fn check(&self, data: &Path, place: &str) -> Result<()> {
-        let archive = archive_in(&self.root.path().join(place)).directory;
-        let ledger = StillBooks::open(data)?.context("no ledger")?;
+    fn check(&self, data: &Path, subdirectory: &str) -> Result<()> {
+        let archive = archive_in(&self.root.path().join(subdirectory)).directory;
+        let ledger = OfflineLedger::open(data)?.context("no ledger")?;
         let violations = ledger.read(|state| LedgerView::new(state).verify())?;
         ensure!(violations.is_empty(), "{violations:?}");
         let history = ledger.read(|state| history_of(state, &archive))?;
@@ -225,7 +228,7 @@ impl Peers for Standalone {
         Members { voters: vec![1], learners: Vec::new() }
     }
 
-    fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
+    fn request(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
         Box::pin(async { None })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use raftpool_archive::{ArchiveDirectory, Holdings, Keeper, KeeperParts, Members, Peers};
+use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage, Table};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::{CoinCluster, CoinId, CoinState};
@@ -33,27 +33,27 @@ async fn each_coin_has_its_own_files_hash_chain_and_balances() -> Result<()> {
     let before = served();
     ensure!(before.iter().all(Option::is_some) && before[0] != before[1]);
 
-    let mut keepers = Vec::new();
+    let mut archivers = Vec::new();
     for ((coin, name), history) in COINS.into_iter().zip(&histories) {
         ensure!(segments(history)?.is_empty(), "another coin sealed {name}");
-        keepers.push(Keeper::new(KeeperParts {
+        archivers.push(Archiver::new(ArchiverDeps {
             coin,
             coin_name: name.into(),
-            cluster: CoinCluster::of(cluster.clone(), coin),
+            cluster: CoinCluster::wrap(cluster.clone(), coin),
             clock: history.writer.clone(),
             holdings: holdings.clone(),
             peers: Arc::new(Standalone),
             remote: None,
             scrub_interval: Duration::MAX,
-            patience: Duration::ZERO,
+            grace_period: Duration::ZERO,
             step_hook: None,
         }));
         // The first coin's archiver runs again, and must not touch the second coin's files.
         for _ in 0..ROUNDS {
-            for keeper in &mut keepers {
-                let report = keeper.round().await;
-                let is_well = report.stalled.is_none() && report.unusable_files.is_empty();
-                ensure!(is_well, "{report:?}");
+            for archiver in &mut archivers {
+                let report = archiver.round().await;
+                let is_healthy = report.stalled.is_none() && report.unusable_files.is_empty();
+                ensure!(is_healthy, "{report:?}");
             }
         }
         ensure!(served() == before, "pruning {name} changed the history");
@@ -92,12 +92,12 @@ async fn mine_both(cluster: &Arc<MemoryCluster>) -> Result<[History; 2]> {
     let first = History::begin(cluster.clone(), settings.clone(), NEW_YEAR, (3, 1)).await?;
     let addition = add_coin(sample_coin(), sample_coin_settings());
     first.writer.propose(addition).await?;
-    let handle = CoinCluster::of(cluster.clone(), SAMPLE_COIN);
+    let handle = CoinCluster::wrap(cluster.clone(), SAMPLE_COIN);
     let second = History::begin(handle, settings, NEW_YEAR, (2, 2)).await?;
     let mut histories = [first, second];
     for _ in 0..DAYS {
         for history in &mut histories {
-            history.pass(1).await?;
+            history.advance_days(1).await?;
         }
     }
     Ok(histories)
@@ -135,7 +135,7 @@ impl Peers for Standalone {
         Members { voters: vec![1], learners: Vec::new() }
     }
 
-    fn ask(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
+    fn request(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
         Box::pin(async { None })
     }
 }

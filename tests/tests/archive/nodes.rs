@@ -8,7 +8,7 @@ use raftpool_ledger::command::Settings;
 use raftpool_ledger::incentives::{day_of, start_ms};
 use raftpool_ledger::view::LedgerView;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::history::History;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::s3::S3Server;
@@ -22,7 +22,7 @@ const DAYS: u64 = 165;
 const SECTIONS: &str = "[backup]\ndirectory = \"backups\"\n[archive]\ncheck_interval_ms = 100\n";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leader() -> Result<()> {
+async fn pruned_history_survives_outages_and_leader_replacement() -> Result<()> {
     let Some(mut s3) = S3Server::start().await? else {
         return Ok(());
     };
@@ -41,38 +41,39 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
     let first = pool.member(1)?;
     let first_day = write_history(&first).await?;
     for _ in 0..2 {
-        let member = pool.start_newcomer().await?;
-        pool.insist(&["add"], &[&member.id.to_string(), &member.address().to_string()]).await?;
+        let member = pool.start_new_node().await?;
+        pool.retry_command(&["add"], &[&member.id.to_string(), &member.address().to_string()])
+            .await?;
     }
-    pool.insist(&["promote"], &["2", "3"]).await?;
-    let history = history_of(&first, first_day).await?;
+    pool.retry_command(&["promote"], &["2", "3"]).await?;
+    let history = fetch_history(&first, first_day).await?;
 
     s3.stop().await?;
-    first.process.apply("history_days = 100")?;
+    first.process.apply_settings("history_days = 100")?;
     wait::until("the unreachable bucket is reported", DEADLINE, || async {
         let status = pool.health().await?.status.to_string();
-        holds(&status, "cannot use the remote archive")?;
-        holds(&status, "ArchiveStalled").map(Some)
+        ensure_contains(&status, "cannot use the remote archive")?;
+        ensure_contains(&status, "ArchiveStalled").map(Some)
     })
     .await?;
-    ensure!(stages(&first)? == ["sealed"]);
+    ensure!(segment_stages(&first)? == ["sealed"]);
 
     let leader = pool.member(pool.leader().await?)?;
     leader.process.kill().await;
     pool.forget(leader.id);
     s3.resume().await?;
     for survivor in pool.members() {
-        serves(&survivor, first_day, &history).await?;
+        check_served_history(&survivor, first_day, &history).await?;
     }
 
-    let new = pool.start_newcomer().await?;
+    let new = pool.start_new_node().await?;
     let (old_id, new_id) = (leader.id.to_string(), new.id.to_string());
-    pool.insist(&["replace"], &[&old_id, &new_id, &new.address().to_string()]).await?;
+    pool.retry_command(&["replace"], &[&old_id, &new_id, &new.address().to_string()]).await?;
     let objects = s3.storage("history")?.list("xelis/lines").await?;
     let name = &objects.first().context("the bucket has no lines")?.key;
-    serves(&new, first_day, &history).await?;
-    lose_everywhere(&pool, name).await?;
-    serves(&new, first_day, &history).await?;
+    check_served_history(&new, first_day, &history).await?;
+    delete_on_all_nodes(&pool, name).await?;
+    check_served_history(&new, first_day, &history).await?;
     check_copies(&new, name, first_day, &history).await?;
 
     // Without a source, the node cannot repair a file.
@@ -84,7 +85,7 @@ async fn pruned_history_is_served_unchanged_through_outages_and_a_replaced_leade
 }
 
 /// Deletes a file on every node, so that only the bucket has it.
-async fn lose_everywhere(pool: &ClusterPool, name: &str) -> Result<()> {
+async fn delete_on_all_nodes(pool: &ClusterPool, name: &str) -> Result<()> {
     for member in pool.members() {
         member.process.kill().await;
         std::fs::remove_file(member.data_directory().join("archive").join(name))?;
@@ -93,7 +94,7 @@ async fn lose_everywhere(pool: &ClusterPool, name: &str) -> Result<()> {
         let config = member.process.config_file().display().to_string();
         let output = run(&["ledger", "verify", &config])?;
         ensure!(!output.status.success(), "{output:?}");
-        holds(&String::from_utf8_lossy(&output.stdout), &format!("{name} is missing"))?;
+        ensure_contains(&String::from_utf8_lossy(&output.stdout), &format!("{name} is missing"))?;
         member.process.start(&[]).await?;
     }
     Ok(())
@@ -106,17 +107,17 @@ async fn check_copies(
     first_day: u64,
     history: &[Value],
 ) -> Result<()> {
-    member.process.tell(&["backup", "create"], &[])?;
+    member.process.run_cli(&["backup", "create"], &[])?;
     let backups = std::fs::read_dir(member.directory().join("backups"))?.flatten();
     let backups = backups.filter(|it| it.file_name().to_string_lossy().starts_with("backup-"));
     let newest = backups.map(|it| it.path()).max().context("no backup")?;
     ensure!(newest.join("archive").join(name).exists());
-    member.process.tell(&["backup", "verify"], &[&newest.display().to_string()])?;
-    let listed = member.process.tell(&["backup", "list"], &[])?;
+    member.process.run_cli(&["backup", "verify"], &[&newest.display().to_string()])?;
+    let listed = member.process.run_cli(&["backup", "list"], &[])?;
     let created = newest.file_name().context("no name")?.to_string_lossy();
-    holds(&listed, &format!("{created}: complete, "))?;
+    ensure_contains(&listed, &format!("{created}: complete, "))?;
     member.process.kill().await;
-    ensure!(export_of(member, first_day)? == history[0], "the export differs");
+    ensure!(export_csv(member, first_day)? == history[0], "the export differs");
     let directory = member.data_directory().join("archive/xelis");
     queries::recompute(&directory, 10, MINERS[1], first_day + 20)
 }
@@ -129,26 +130,26 @@ async fn check_incomplete_backups(member: &Member, name: &str) -> Result<()> {
     let mut bytes = std::fs::read(&path)?;
     bytes[10] ^= 1;
     std::fs::write(&path, bytes)?;
-    back_up_without(member, name)?;
+    check_backup_without(member, name)?;
 
     std::fs::remove_file(&path)?;
     member.process.start(&[]).await?;
-    back_up_without(member, name)
+    check_backup_without(member, name)
 }
 
 /// Checks that a backup succeeds, reports the missing file, and is listed as incomplete.
-fn back_up_without(member: &Member, name: &str) -> Result<()> {
+fn check_backup_without(member: &Member, name: &str) -> Result<()> {
     let config = member.process.config_file().display().to_string();
     let output = run(&["backup", "create", &config])?;
     ensure!(output.status.success(), "{output:?}");
-    holds(
+    ensure_contains(
         &String::from_utf8_lossy(&output.stderr),
         &format!("the backup lacks archive/{name}, which is missing or damaged on the node"),
     )?;
     let printed = String::from_utf8_lossy(&output.stdout);
     let (created, _) = printed.split_once(": log index").context("no name")?;
-    let listed = member.process.tell(&["backup", "list"], &[])?;
-    holds(&listed, &format!("{created}: lacks 1 archive file, "))
+    let listed = member.process.run_cli(&["backup", "list"], &[])?;
+    ensure_contains(&listed, &format!("{created}: lacks 1 archive file, "))
 }
 
 /// Replaces the only member's ledger with one that retains its history indefinitely. Returns the
@@ -156,7 +157,7 @@ fn back_up_without(member: &Member, name: &str) -> Result<()> {
 async fn write_history(member: &Member) -> Result<u64> {
     let mut settings = None;
     member
-        .stand_in(async |cluster| {
+        .run_in_process(async |cluster| {
             settings = read(&*cluster, |state| LedgerView::new(state).settings())?;
             Ok(())
         })
@@ -166,9 +167,9 @@ async fn write_history(member: &Member) -> Result<u64> {
     let now_ms = u64::try_from(now.as_millis())?;
     let first_day = day_of(now_ms) - DAYS;
     member
-        .start_over(async move |cluster| {
+        .run_on_new_ledger(async move |cluster| {
             let mut history = History::begin(cluster, settings, first_day, (3, 1)).await?;
-            history.pass(DAYS).await?;
+            history.advance_days(DAYS).await?;
             history.credit_at(now_ms).await
         })
         .await?;
@@ -176,8 +177,8 @@ async fn write_history(member: &Member) -> Result<u64> {
 }
 
 /// Returns the export of the first 90 days, followed by pages of a miner's oldest rows.
-async fn history_of(member: &Member, first_day: u64) -> Result<Vec<Value>> {
-    let mut history = vec![export_of(member, first_day)?];
+async fn fetch_history(member: &Member, first_day: u64) -> Result<Vec<Value>> {
+    let mut history = vec![export_csv(member, first_day)?];
     let credits = format!("credits?before={}", first_day + 25);
     for list in ["statement?before=200", "rewards?before=25", &credits] {
         let page = member.process.api(&format!("/api/v1/miners/{}/{list}", MINERS[1])).await?;
@@ -187,27 +188,27 @@ async fn history_of(member: &Member, first_day: u64) -> Result<Vec<Value>> {
     Ok(history)
 }
 
-fn export_of(member: &Member, first_day: u64) -> Result<Value> {
+fn export_csv(member: &Member, first_day: u64) -> Result<Value> {
     let until = start_ms(first_day + 90).to_string();
     let options = ["--format", "csv", "--until", &until];
-    Ok(member.process.tell(&["ledger", "export"], &options)?.into())
+    Ok(member.process.run_cli(&["ledger", "export"], &options)?.into())
 }
 
 /// Waits until the node has every file, then checks that it serves `history`.
-async fn serves(member: &Member, first_day: u64, history: &[Value]) -> Result<()> {
+async fn check_served_history(member: &Member, first_day: u64, history: &[Value]) -> Result<()> {
     wait::until("the node has every file", DEADLINE, || async {
-        let stages = stages(member)?;
+        let stages = segment_stages(member)?;
         Ok((stages.len() >= 2 && stages.iter().all(|it| it == "pruned")).then_some(()))
     })
     .await?;
-    member.process.tell(&["ledger", "verify"], &["--full"])?;
-    ensure!(history_of(member, first_day).await? == history, "the history differs");
+    member.process.run_cli(&["ledger", "verify"], &["--full"])?;
+    ensure!(fetch_history(member, first_day).await? == history, "the history differs");
     Ok(())
 }
 
 /// Returns the stage of each segment. Fails while the node lacks a file.
-fn stages(member: &Member) -> Result<Vec<Value>> {
-    let status = member.process.tell_json(&["ledger", "archive"], &[])?;
+fn segment_stages(member: &Member) -> Result<Vec<Value>> {
+    let status = member.process.run_cli_json(&["ledger", "archive"], &[])?;
     let segments = status["segments"].as_array().context("no segments")?;
     Ok(Vec::from_iter(segments.iter().map(|it| it["stage"].clone())))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use raftpool_devnet::Endpoint::{Daemon, Wallet};
-use raftpool_tests::chaos::Who::{Follower, Leader};
+use raftpool_tests::chaos::NodeRole::{Follower, Leader};
 use raftpool_tests::chaos::{PartialFault, Report, RunOptions, Schedule, run};
 
 const YEAR_MS: i64 = 365 * 86_400_000;
@@ -15,15 +15,15 @@ async fn run_with(options: RunOptions, faults: &[PartialFault]) -> Result<Report
     run(options, &schedule, true).await
 }
 
-async fn stays_live(faults: &[PartialFault]) -> Result<()> {
+async fn assert_live(faults: &[PartialFault]) -> Result<()> {
     let report = run_with(RunOptions::with_payouts(1), faults).await?;
     report.ensure_clean()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn with_a_clock_that_is_a_year_wrong() -> Result<()> {
+async fn with_a_clock_off_by_a_year() -> Result<()> {
     let clock = |who, offset_ms, restarts| PartialFault::Clock { who, offset_ms, restarts };
-    stays_live(&[
+    assert_live(&[
         clock(Leader, YEAR_MS, false),
         clock(Leader, -YEAR_MS, false),
         clock(Leader, YEAR_MS, true),
@@ -34,7 +34,7 @@ async fn with_a_clock_that_is_a_year_wrong() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_the_leaders_wallet_or_daemon_dead_or_hanging() -> Result<()> {
-    stays_live(&[
+    assert_live(&[
         PartialFault::Dead(Leader, Wallet),
         PartialFault::Hanging(Leader, Wallet),
         PartialFault::Dead(Leader, Daemon),
@@ -45,7 +45,7 @@ async fn with_the_leaders_wallet_or_daemon_dead_or_hanging() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_a_slow_or_full_disk_or_a_one_way_partition() -> Result<()> {
-    stays_live(&[
+    assert_live(&[
         PartialFault::SlowDisk(Leader, 200),
         PartialFault::FullDisk,
         PartialFault::OneWay(Leader, Follower(0)),

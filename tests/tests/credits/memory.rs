@@ -22,53 +22,56 @@ use raftpool_payout::{AlarmKind, PayoutConfig, PayoutPoint, PayoutService, StepH
 use raftpool_tests::credits::{SUNDAY, Writer, noon_ms};
 use tokio::time::{Instant, sleep};
 
-use super::crowd::{Crowd, STEPS};
+use super::miners::{STEPS, TestMiners};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
 /// A fault that is injected into one proposal.
 #[derive(Debug, Clone, Copy)]
-enum Trouble {
+enum Disruption {
     Killed(PayoutPoint),
     Fails(Fault),
     /// A deposed leader's proposal is applied just before this one.
-    Overtaken,
+    Preempted,
 }
 
-const TROUBLES: [Trouble; 6] = [
-    Trouble::Killed(PayoutPoint::BeforeCredit),
-    Trouble::Killed(PayoutPoint::AfterCredit),
-    Trouble::Fails(Fault::NotAccepted),
-    Trouble::Fails(Fault::UnknownLost),
-    Trouble::Fails(Fault::UnknownApplied),
-    Trouble::Overtaken,
+const DISRUPTIONS: [Disruption; 6] = [
+    Disruption::Killed(PayoutPoint::BeforeCredit),
+    Disruption::Killed(PayoutPoint::AfterCredit),
+    Disruption::Fails(Fault::NotAccepted),
+    Disruption::Fails(Fault::UnknownLost),
+    Disruption::Fails(Fault::UnknownApplied),
+    Disruption::Preempted,
 ];
 
-async fn sunday() -> Result<(Crowd, MemoryState)> {
-    let (crowd, ledger) = (Crowd::new()?, Arc::new(MemoryCluster::new()));
+async fn sunday_state() -> Result<(TestMiners, MemoryState)> {
+    let (miners, ledger) = (TestMiners::new()?, Arc::new(MemoryCluster::new()));
     let writer = Writer::new(ledger.clone(), SUNDAY);
     writer.propose(change_settings(sample_settings())).await?;
     writer.propose(finalize_version(1)).await?;
-    crowd.work(&writer, sample_settings()).await?;
-    Ok((crowd, ledger.state()))
+    miners.record_work(&writer, sample_settings()).await?;
+    Ok((miners, ledger.state()))
 }
 
 fn start(writer: &Arc<Writer>, hook: Option<StepHook>) -> Result<PayoutService> {
-    let mut parts = writer.payout_parts()?;
-    parts.step_hook = hook;
-    Ok(PayoutService::start(PayoutConfig::default(), parts)?)
+    let mut deps = writer.payout_deps()?;
+    deps.step_hook = hook;
+    Ok(PayoutService::start(PayoutConfig::default(), deps)?)
 }
 
 #[tokio::test(start_paused = true)]
-async fn with_any_two_troubles_at_any_two_proposals_each_miner_is_credited_once() -> Result<()> {
-    let (crowd, state) = sunday().await?;
+async fn miners_are_credited_once_despite_any_two_faults() -> Result<()> {
+    let (miners, state) = sunday_state().await?;
     // A failed proposal is retried, which adds one more.
-    let all = (0..=STEPS.len()).flat_map(|place| TROUBLES.map(|trouble| (place, trouble)));
+    let all = (0..=STEPS.len()).flat_map(|index| DISRUPTIONS.map(|disruption| (index, disruption)));
     for first in all.clone() {
         for second in all.clone().filter(|second| second.0 > first.0) {
             let ledger = Arc::new(MemoryCluster::with_state(state.clone()));
-            let ran = run_with(&ledger, [first, second]).await;
-            ran.and_then(|()| crowd.is_credited_once(&LedgerView::new(&ledger.state()), SUNDAY))
+            let result = run_with(&ledger, [first, second]).await;
+            result
+                .and_then(|()| {
+                    miners.assert_credited_once(&LedgerView::new(&ledger.state()), SUNDAY)
+                })
                 .with_context(|| format!("{first:?} and {second:?}"))?;
         }
     }
@@ -76,20 +79,20 @@ async fn with_any_two_troubles_at_any_two_proposals_each_miner_is_credited_once(
 }
 
 /// Drives the run to completion, restarting the service after each kill.
-async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Trouble); 2]) -> Result<()> {
+async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Disruption); 2]) -> Result<()> {
     let (writer, ledger) = (Writer::new(ledger.clone(), SUNDAY + 1), ledger.clone());
     let proposals = Arc::new(AtomicUsize::new(0));
     let begun = proposals.clone();
     let hook: StepHook = Arc::new(move |point| {
         let is_before = point == PayoutPoint::BeforeCredit;
         begun.fetch_add(is_before.into(), Ordering::SeqCst);
-        let place = begun.load(Ordering::SeqCst) - 1;
-        match plan.iter().find(|planned| planned.0 == place) {
-            Some((_, Trouble::Killed(at))) if *at == point => {
+        let index = begun.load(Ordering::SeqCst) - 1;
+        match plan.iter().find(|planned| planned.0 == index) {
+            Some((_, Disruption::Killed(at))) if *at == point => {
                 std::panic::resume_unwind(Box::new(()))
             }
-            Some((_, Trouble::Fails(fault))) if is_before => ledger.fail_next(1, *fault),
-            Some((_, Trouble::Overtaken)) if is_before => {
+            Some((_, Disruption::Fails(fault))) if is_before => ledger.fail_next(1, *fault),
+            Some((_, Disruption::Preempted)) if is_before => {
                 let step = Body::CreditMiners(CreditMiners {});
                 let late = ledger.propose_now(compose("node 2", noon_ms(SUNDAY + 1), step));
                 late.expect("no fault is ordered");
@@ -111,12 +114,12 @@ async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Trouble); 2]) -> R
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_the_leader_proposes_and_only_from_midnight_until_the_run_has_ended() -> Result<()> {
-    let ledger = Arc::new(MemoryCluster::with_state(sunday().await?.1));
+async fn only_the_leader_proposes_from_midnight_until_the_run_ends() -> Result<()> {
+    let ledger = Arc::new(MemoryCluster::with_state(sunday_state().await?.1));
     let writer = Writer::new(ledger.clone(), SUNDAY);
-    let parts = writer.payout_parts()?;
-    let registry = parts.registry.clone();
-    let _service = PayoutService::start(PayoutConfig::default(), parts)?;
+    let deps = writer.payout_deps()?;
+    let registry = deps.registry.clone();
+    let _service = PayoutService::start(PayoutConfig::default(), deps)?;
     let midnight_ms = start_ms(SUNDAY + 1);
     for (time_ms, leader, proposals) in [
         (midnight_ms - 1, 1, 0),
@@ -142,8 +145,8 @@ async fn only_the_leader_proposes_and_only_from_midnight_until_the_run_has_ended
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_run_that_is_due_for_an_hour_is_an_alarm_with_its_cause_until_it_ends() -> Result<()> {
-    let (crowd, state) = sunday().await?;
+async fn run_overdue_by_an_hour_raises_an_alarm_until_it_ends() -> Result<()> {
+    let (miners, state) = sunday_state().await?;
     let ledger = Arc::new(MemoryCluster::with_state(state));
     ledger.fail_next(1_000, Fault::NotAccepted);
     let service = start(&Writer::new(ledger.clone(), SUNDAY + 1), None)?;
@@ -159,16 +162,15 @@ async fn a_run_that_is_due_for_an_hour_is_an_alarm_with_its_cause_until_it_ends(
     ledger.heal();
     sleep(MINUTE).await;
     ensure!(alarm().is_none());
-    crowd.is_credited_once(&LedgerView::new(&ledger.state()), SUNDAY)
+    miners.assert_credited_once(&LedgerView::new(&ledger.state()), SUNDAY)
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_rest_after_a_step_is_four_times_what_it_took_and_half_a_second_at_most() -> Result<()>
-{
-    let state = sunday().await?.1;
-    for (step_ms, rest_ms) in [(10, 40), (100, 400), (1_000, 500)] {
+async fn pause_after_step_is_four_times_its_duration_up_to_500_ms() -> Result<()> {
+    let state = sunday_state().await?.1;
+    for (step_ms, pause_ms) in [(10, 40), (100, 400), (1_000, 500)] {
         let ledger = MemoryCluster::with_state(state.clone());
-        let slow = Slow(ledger, Duration::from_millis(step_ms));
+        let slow = SlowCluster(ledger, Duration::from_millis(step_ms));
         let (sender, times) = std::sync::mpsc::channel();
         let hook = Arc::new(move |_| sender.send(Instant::now()).expect("the test listens"));
         let service = start(&Writer::new(Arc::new(slow), SUNDAY + 1), Some(hook))?;
@@ -176,17 +178,17 @@ async fn the_rest_after_a_step_is_four_times_what_it_took_and_half_a_second_at_m
         service.shutdown().await;
         // Measure from the end of each step to the start of the next.
         let times: Vec<Instant> = times.try_iter().skip(1).collect();
-        let rests = times.chunks_exact(2).map(|pair| pair[1] - pair[0]);
-        let rests: Vec<_> = rests.map(|rest| rest.as_millis()).collect();
-        ensure!(rests == [rest_ms; STEPS.len() - 1], "{rests:?}");
+        let pauses = times.chunks_exact(2).map(|pair| pair[1] - pair[0]);
+        let pauses: Vec<_> = pauses.map(|pause| pause.as_millis()).collect();
+        ensure!(pauses == [pause_ms; STEPS.len() - 1], "{pauses:?}");
     }
     Ok(())
 }
 
 /// An in-memory cluster that delays every commit by a fixed duration.
-struct Slow(MemoryCluster, Duration);
+struct SlowCluster(MemoryCluster, Duration);
 
-impl Cluster for Slow {
+impl Cluster for SlowCluster {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
         Box::pin(async move {
             sleep(self.1).await;

@@ -4,32 +4,33 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::story::{atomic, credited_by_worker};
+use raftpool_tests::scenario::{atomic, credited_by_worker};
 use raftpool_tests::wait;
 use serde_json::Value;
 
 use super::{
-    COINS, Contents, RECORDED, backup_in, export_name, extract, pruned_coins, recorded, serve,
+    COINS, Contents, RECORDED, export_name, extract, latest_backup, pruned_coins, recording_path,
+    serve,
 };
 
-fn names() -> impl Iterator<Item = &'static str> {
+fn recording_names() -> impl Iterator<Item = &'static str> {
     let recordings = RECORDED.iter().filter(|it| it.contents >= Contents::Coins);
     recordings.map(|it| it.name)
 }
 
 /// Returns whether `actual` equals `expected`, ignoring fields that only `actual` has.
-fn extends(actual: &Value, expected: &Value) -> bool {
+fn is_superset(actual: &Value, expected: &Value) -> bool {
     match (actual, expected) {
         (Value::Object(actual), Value::Object(expected)) => expected
             .iter()
-            .all(|(name, value)| actual.get(name).is_some_and(|it| extends(it, value))),
+            .all(|(name, value)| actual.get(name).is_some_and(|it| is_superset(it, value))),
         (Value::Array(actual), Value::Array(expected)) => {
             actual.len() == expected.len()
-                && actual.iter().zip(expected).all(|(a, b)| extends(a, b))
+                && actual.iter().zip(expected).all(|(a, b)| is_superset(a, b))
         }
         _ => actual == expected,
     }
@@ -37,7 +38,7 @@ fn extends(actual: &Value, expected: &Value) -> bool {
 
 /// Compares a running node's balances, statements, payouts and sales with those that the release served.
 async fn check_responses(node: &NodeProcess, name: &str) -> Result<()> {
-    let expected = read_json(&recorded(name, "json"))?;
+    let expected = read_json(&recording_path(name, "json"))?;
     for coin in COINS {
         let path = format!("/api/v1/coins/{coin}/pool");
         let pool = wait::until(&path, DEADLINE, || node.api_if_found(&path)).await?;
@@ -48,19 +49,19 @@ async fn check_responses(node: &NodeProcess, name: &str) -> Result<()> {
     for (path, parts) in expected["api"].as_object().context("no responses")? {
         let response = node.api(path).await?;
         for (pointer, part) in parts.as_object().context("no parts")? {
-            let is_same = response.pointer(pointer).is_some_and(|it| extends(it, part));
+            let is_same = response.pointer(pointer).is_some_and(|it| is_superset(it, part));
             ensure!(is_same, "{path}: {pointer} was {part}, not {response}");
         }
     }
-    let sales = node.tell_json(&["gateway", "list"], &[])?;
-    ensure!(extends(&sales, &expected["sales"]), "{sales}");
+    let sales = node.run_cli_json(&["gateway", "list"], &[])?;
+    ensure!(is_superset(&sales, &expected["sales"]), "{sales}");
     let sale = &sales[0];
     ensure!(sale["status"] == "paid" && sale["net"] == "1.00", "{sale}");
 
-    let archive = node.tell_json(&["ledger", "archive"], &[])?;
+    let archive = node.run_cli_json(&["ledger", "archive"], &[])?;
     ensure!(pruned_coins(&archive) == COINS, "{archive}");
-    let verified = node.tell(&["ledger", "verify"], &["--full"])?;
-    holds(&verified, "every invariant holds")
+    let verified = node.run_cli(&["ledger", "verify"], &["--full"])?;
+    ensure_contains(&verified, "every invariant holds")
 }
 
 fn rows(export: &str) -> Result<Value> {
@@ -73,9 +74,8 @@ fn read_json(file: &Path) -> Result<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn both_coins_the_sale_and_the_pruned_month_are_served_as_the_release_served_them()
--> Result<()> {
-    for name in names() {
+async fn responses_match_those_of_the_recorded_release() -> Result<()> {
+    for name in recording_names() {
         let (_directory, _network, node) = extract(name, true).await?;
         serve(&node).await?;
         check_responses(&node, name).await?;
@@ -84,46 +84,46 @@ async fn both_coins_the_sale_and_the_pruned_month_are_served_as_the_release_serv
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_exports_replay_and_are_reproduced_only_with_the_archive() -> Result<()> {
-    for name in names() {
+async fn exports_replay_and_need_the_archive_to_be_reproduced() -> Result<()> {
+    for name in recording_names() {
         let (directory, _network, node) = extract(name, true).await?;
         for coin in COINS {
             let file = directory.path().join(export_name(coin));
-            let replayed = tell(&["ledger", "replay", &file.display().to_string()])?;
-            holds(&replayed, "every balance is the sum of its entries")?;
+            let replayed = run_cli(&["ledger", "replay", &file.display().to_string()])?;
+            ensure_contains(&replayed, "every balance is the sum of its entries")?;
             let expected = rows(&std::fs::read_to_string(file)?)?;
             // Only XELIS has incentives, which the newest format describes.
             ensure!(coin != "xelis" || expected[0]["format"] == 3);
-            let export = node.tell(&["ledger", "export"], &["--coin", coin])?;
-            ensure!(extends(&rows(&export)?, &expected), "{coin}: {export}");
+            let export = node.run_cli(&["ledger", "export"], &["--coin", coin])?;
+            ensure!(is_superset(&rows(&export)?, &expected), "{coin}: {export}");
 
             std::fs::remove_dir_all(directory.path().join("data/archive").join(coin))?;
-            let error = node.refusal(&["ledger", "export"], &["--coin", coin])?;
-            holds(&error, &format!("{coin}/"))?;
-            holds(&error, ".parquet")?;
+            let error = node.cli_error(&["ledger", "export"], &["--coin", coin])?;
+            ensure_contains(&error, &format!("{coin}/"))?;
+            ensure_contains(&error, ".parquet")?;
         }
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_backup_restores_both_coins_with_their_archive_and_credits_new_shares() -> Result<()> {
-    for name in names() {
+async fn backup_restores_both_coins_and_their_archives() -> Result<()> {
+    for name in recording_names() {
         let (directory, _network, node) = extract(name, true).await?;
         std::fs::remove_dir_all(directory.path().join("data"))?;
         let config = std::fs::read_to_string(node.config_file())?;
         let config = config.replace("[node]\n", "[node]\nid = 2\n");
         std::fs::write(node.config_file(), config)?;
-        let backup = backup_in(directory.path())?;
+        let backup = latest_backup(directory.path())?;
         let manifest = read_json(&Path::new(&backup).join("backup.json"))?;
         ensure!(manifest["version"] == 2, "{manifest}");
-        node.tell(&["backup", "restore"], &[&backup])?;
+        node.run_cli(&["backup", "restore"], &[&backup])?;
 
         let stratum = serve(&node).await?;
         check_responses(&node, name).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
         miner.submit_fresh(3).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         let credited = credited_by_worker(&node, MINERS[1]).await?;
         ensure!(credited.get("late") == Some(&3), "{credited:?}");
     }

@@ -16,22 +16,23 @@ use raftpool_ledger::Clock;
 use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::credits::noon_ms;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{
-    Through, atomic, find_block, hashing_options, is_quiet, mine_until, wait_for_current_template,
+use raftpool_tests::scenario::{
+    PoolView, atomic, find_block, hashing_options, is_all_paid, mine_until,
+    wait_for_current_template,
 };
 use raftpool_tests::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
-use super::{COINS, STORAGE, export_name, pruned_coins, recorded, tar};
+use super::{COINS, STORAGE, export_name, pruned_coins, recording_path, tar};
 
 /// 31 January 2026.
 const FIRST_DAY: u64 = 20_484;
@@ -72,14 +73,14 @@ async fn write(name: &str, directory: &Path) -> Result<()> {
         std::fs::write(directory.join(file), export)?;
     }
     let verified = recorder.run(&["ledger", "verify"], &[])?;
-    std::fs::write(recorded(name, "txt"), verified)?;
-    std::fs::write(recorded(name, "json"), format!("{responses:#}\n"))?;
+    std::fs::write(recording_path(name, "txt"), verified)?;
+    std::fs::write(recording_path(name, "json"), format!("{responses:#}\n"))?;
     let mut arguments = vec!["--create", "--gzip", "--sort=name", "--owner=0", "--group=0"];
     // RocksDB never reads its own text logs.
     arguments.extend(["--exclude=LOG", "--exclude=LOG.old.*"]);
     arguments.extend(["data", "backups", "accounts.key"]);
     arguments.extend(exports.iter().map(String::as_str));
-    tar(&arguments, &recorded(name, "tar.gz"), directory)
+    tar(&arguments, &recording_path(name, "tar.gz"), directory)
 }
 
 /// A clock that reads its offset from the clock file shared with the other processes.
@@ -122,7 +123,7 @@ impl Recorder {
         let node = NodeProcess::new("node", directory, environment)?.with_program(binary.clone());
         let recorder = Self {
             binary,
-            monero: node.of_coin("monero")?,
+            monero: node.for_coin("monero")?,
             node,
             network,
             daemon,
@@ -145,7 +146,7 @@ impl Recorder {
         std::fs::write(directory.join("paypal-secret"), SECRET)?;
         let (addresses, password) = (&self.network.addresses, self.network.password_file());
         let settings = format!("[settings]\nhistory_days = {HISTORY_DAYS}\n{SETTINGS}");
-        let xelis = configuration::alone(options, addresses, password);
+        let xelis = configuration::standalone(options, addresses, password);
         let xelis = xelis.replace("[settings]", &settings);
         let text = format!(
             r#"{xelis}{STORAGE}interval_ms = 31536000000
@@ -201,8 +202,8 @@ payout_interval_ms = 200
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    fn xelis(&self) -> Through<'_> {
-        Through { network: &self.network, node: &self.node }
+    fn xelis(&self) -> PoolView<'_> {
+        PoolView { network: &self.network, node: &self.node }
     }
 
     /// Pays two miners on chain and one through PayPal, and returns the address of the latter.
@@ -218,8 +219,8 @@ payout_interval_ms = 200
         // The price expires before the next day's sale would be due.
         let price = ["100", "--for", "1h", "--coin", "xelis"];
         self.run(&["price", "set"], &price)?;
-        let what = "a payout and a sale are complete";
-        mine_until(self.xelis(), what, "/api/v1/pool", |pool| {
+        let description = "a payout and a sale are complete";
+        mine_until(self.xelis(), description, "/api/v1/pool", |pool| {
             let is_sold = atomic(&pool["accounts"]["sold_atomic"]) > Some(0);
             (is_sold && is_paid(pool, 1)).then_some(())
         })
@@ -233,20 +234,20 @@ payout_interval_ms = 200
         let owner = Owner::with_work(stratum, 1).await?;
         let address = owner.address.as_str();
         let api = self.node.addresses().context("no API")?.api;
-        let mut visitor = Visitor::register(api, "miner").await?;
-        let group = visitor.send("POST", "/groups", json!({"name": "cellar"}));
+        let mut browser = TestBrowser::register(api, "miner").await?;
+        let group = browser.send("POST", "/groups", json!({"name": "cellar"}));
         group.await?.expect(201)?;
         let request = json!({"name": "miner", "purpose": "own", "address": address});
-        let challenge = visitor.send("POST", "/challenge", request).await?;
+        let challenge = browser.send("POST", "/challenge", request).await?;
         let challenge = challenge.expect(200)?;
         let text = challenge["text"].as_str().context("no challenge")?;
         let proof = json!({"text": text, "signature": owner.sign(text)?});
         let method = json!({"provider": "paypal", "email": EMAIL});
         for (endpoint, body) in [("ownership", proof), ("payout-method", method)] {
             let path = format!("/addresses/{address}/{endpoint}");
-            visitor.send("PUT", &path, body).await?.expect(204)?;
+            browser.send("PUT", &path, body).await?.expect(204)?;
         }
-        owner.sign_destination(&mut visitor).await?;
+        owner.sign_destination(&mut browser).await?;
         let options = [address, "--account", EMAIL, "--reason=known", "--coin=xelis"];
         self.run(&["gateway", "confirm-destination"], &options)?;
         Ok(owner.address)
@@ -265,7 +266,7 @@ payout_interval_ms = 200
         let stratum = self.node.stratum().context("no listener")?;
         let mut miner = ScriptedMiner::connect(stratum, address, worker, "x").await?;
         miner.mine(miner.difficulty).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         Ok(())
     }
 
@@ -335,7 +336,7 @@ payout_interval_ms = 200
     /// Moves the clock to a later day, and waits for the node's daily run.
     async fn advance_to(&self, day: u64) -> Result<()> {
         let time_ms = noon_ms(FIRST_DAY + day);
-        self.network.pass_to(time_ms).await?;
+        self.network.advance_time(time_ms).await?;
         wait::until("the node accepts the time", DEADLINE, || async {
             let pool = self.node.api("/api/v1/pool").await?;
             Ok((pool["node"]["now_ms"].as_u64() >= Some(time_ms)).then_some(()))
@@ -404,7 +405,7 @@ payout_interval_ms = 200
 /// are confirmed.
 fn is_paid(pool: &Value, payouts: u64) -> bool {
     let is_empty = |account: &str| atomic(&pool["accounts"][account]) == Some(0);
-    is_quiet(pool) == Some(true)
+    is_all_paid(pool) == Some(true)
         && pool["totals"]["payouts"].as_u64() >= Some(payouts)
         && is_empty("selling_atomic")
         && is_empty("undistributed_atomic")

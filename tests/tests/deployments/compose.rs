@@ -5,24 +5,26 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_tests::hosts::{Hosts, among};
+use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::wait;
 use serde_json::Value;
 use tokio::process::Child;
 
-use super::container::{Container, HOME, USER, serve_names, set_owner, with_logs};
+use super::container::{Container, HOME, USER, set_owner, start_dns_server, with_logs};
 use super::{get, items, read_yaml, repository, set_pace, text, wait_for_payout};
 
 const SERVICES: u8 = 8;
 
 #[test]
 fn the_compose_pool_mines_and_pays() -> Result<()> {
-    let own = "deployments::compose::the_compose_pool_mines_and_pays";
-    among(own, SERVICES, |hosts| with_logs(async move |directory| story(&hosts, directory).await))
+    let test_name = "deployments::compose::the_compose_pool_mines_and_pays";
+    in_namespace(test_name, SERVICES, |hosts| {
+        with_logs(async move |directory| scenario(&hosts, directory).await)
+    })
 }
 
-async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
+async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     let file = read_yaml("docker/compose.yaml")?.remove(0);
     let services = file["services"].as_object().context("services")?.iter();
     let services = services.filter(|(_, service)| service["image"] == "raftpool");
@@ -35,7 +37,7 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
         containers.insert(name.as_str(), container);
     }
     ensure!(containers.len() == usize::from(SERVICES), "{names:?}");
-    let _name_server = serve_names(hosts, directory, &names, "options ndots:0")?;
+    let _name_server = start_dns_server(hosts, directory, &names, "options ndots:0")?;
     let mut running = up(&file["services"], &containers).await?;
 
     // Only the chain's timing is changed: nearly every share is a block, then confirmations are
@@ -115,19 +117,19 @@ async fn up<'a>(
         };
         let name = waiting.remove(next);
         let service = &services[name];
-        let words_of = |key: &str, of_image: &[&'static str]| match service.get(key) {
+        let args_for = |key: &str, image_default: &[&'static str]| match service.get(key) {
             Some(list) => items(list).filter_map(Value::as_str).collect(),
-            None => of_image.to_vec(),
+            None => image_default.to_vec(),
         };
-        let words = [
-            words_of("entrypoint", &["raftpool"]),
-            words_of("command", &["run", "/etc/raftpool/raftpool.toml"]),
+        let args = [
+            args_for("entrypoint", &["raftpool"]),
+            args_for("command", &["run", "/etc/raftpool/raftpool.toml"]),
         ]
         .concat();
         if service["restart"] == "unless-stopped" {
-            running.insert(name, containers[name].spawn(&words)?);
+            running.insert(name, containers[name].spawn(&args)?);
         } else {
-            containers[name].run(&words).await?;
+            containers[name].run(&args).await?;
         }
     }
     Ok(running)

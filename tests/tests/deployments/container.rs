@@ -29,7 +29,7 @@ pub struct Container {
 /// Starts the DNS server for all containers. It is killed when the returned handle is dropped.
 ///
 /// `resolver_options` are the extra lines that the engine would write to `/etc/resolv.conf`.
-pub fn serve_names(
+pub fn start_dns_server(
     hosts: &Hosts,
     directory: &Path,
     names: &[(String, IpAddr)],
@@ -55,9 +55,9 @@ pub fn set_owner(path: &Path, user: u32, group: u32, mode: u32) -> Result<()> {
 }
 
 /// Runs a scenario in a temporary directory, and prints the containers' logs if it fails.
-pub async fn with_logs(story: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
+pub async fn with_logs(scenario: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
     let directory = tempfile::tempdir()?;
-    let result = story(directory.path()).await;
+    let result = scenario(directory.path()).await;
     if result.is_err() {
         for entry in fs::read_dir(directory.path())? {
             let path = entry?.path();
@@ -94,7 +94,7 @@ impl Container {
     }
 
     /// Starts a process that is killed when the returned handle is dropped.
-    pub fn spawn(&self, words: &[&str]) -> Result<Child> {
+    pub fn spawn(&self, args: &[&str]) -> Result<Child> {
         let mut command = Command::new(PROGRAM);
         command.args(["netns", "exec", &self.host.namespace, "bwrap"]);
         command.args(["--unshare-pid", "--die-with-parent", "--proc", "/proc"]);
@@ -123,7 +123,7 @@ impl Container {
         }
         let log = File::options().create(true).append(true).open(&self.log)?;
         command
-            .args(words)
+            .args(args)
             .env_clear()
             .env("PATH", "/usr/local/bin:/usr/bin:/bin")
             .envs(self.environment.iter().cloned())
@@ -135,9 +135,9 @@ impl Container {
     }
 
     /// Runs a command and fails unless it succeeds.
-    pub async fn run(&self, words: &[&str]) -> Result<()> {
-        let status = self.spawn(words)?.wait().await?;
-        ensure!(status.success(), "{words:?}: {status}");
+    pub async fn run(&self, args: &[&str]) -> Result<()> {
+        let status = self.spawn(args)?.wait().await?;
+        ensure!(status.success(), "{args:?}: {status}");
         Ok(())
     }
 }

@@ -8,10 +8,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_tests::account::{PASSWORD, make_key};
-use raftpool_tests::command::tell;
+use raftpool_tests::account::{PASSWORD, create_key_file};
+use raftpool_tests::command::run_cli;
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::hosts::{Hosts, among};
+use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Child;
 
-use super::container::{Container, USER, serve_names, set_owner, with_logs};
+use super::container::{Container, USER, set_owner, start_dns_server, with_logs};
 use super::{items, read_yaml, repository, set_pace, text, wait_for_payout};
 
 const MANIFEST: &str = "ops/kubernetes/raftpool.yaml";
@@ -35,12 +35,14 @@ type Calls = Arc<Mutex<BTreeSet<(String, IpAddr)>>>;
 
 #[test]
 fn the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays() -> Result<()> {
-    let own =
+    let test_name =
         "deployments::kubernetes::the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays";
-    among(own, PODS, |hosts| with_logs(async move |directory| story(&hosts, directory).await))
+    in_namespace(test_name, PODS, |hosts| {
+        with_logs(async move |directory| scenario(&hosts, directory).await)
+    })
 }
 
-async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
+async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     let options = PoolOptions { network_difficulty: DIFFICULTY, ..PoolOptions::default() };
     let network = SimulatedNetwork::start(directory, &options).await?;
     let control = &network.addresses.control;
@@ -52,11 +54,11 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     let set = &of_kind("StatefulSet").context("no StatefulSet")?["spec"];
     let template = &set["template"]["spec"]["containers"][0];
     let arguments = items(&template["args"]).filter_map(Value::as_str);
-    let words: Vec<_> = ["raftpool"].into_iter().chain(arguments).collect();
+    let args: Vec<_> = ["raftpool"].into_iter().chain(arguments).collect();
     let (mut pods, mut running) = (Vec::new(), Vec::new());
     for index in 1..=u64::from(PODS) {
         let pod = pod(set, index, hosts, directory)?;
-        running.push(pod.spawn(&words)?);
+        running.push(pod.spawn(&args)?);
         pods.push(pod);
     }
     form_cluster(&pods[0]).await?;
@@ -70,13 +72,13 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     }
 
     let [first, second, third] = [0, 1, 2].map(|index| pods[index].host.ip);
-    through_ingress(first, "", "https", 201).await?;
-    through_ingress(second, "/session", "https", 201).await?;
-    through_ingress(second, "/session", "http", 403).await?;
+    post_through_ingress(first, "", "https", 201).await?;
+    post_through_ingress(second, "/session", "https", 201).await?;
+    post_through_ingress(second, "/session", "http", 403).await?;
 
     let mut miner = ScriptedMiner::connect((third, 5_077).into(), MINERS[0], "rig", "d=1").await?;
     miner.mine(DIFFICULTY).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     set_pace(control, 200, DIFFICULTY).await?;
     wait_for_payout(third, control).await?;
 
@@ -110,12 +112,12 @@ async fn serve_chain(
             let target: SocketAddr = url.trim_start_matches("http://").parse()?;
             let (listener, calls) = (TcpListener::bind((ip, port)).await?, calls.clone());
             tokio::spawn(async move {
-                while let Ok((mut near, caller)) = listener.accept().await {
+                while let Ok((mut inbound, caller)) = listener.accept().await {
                     let call = (name.clone(), caller.ip());
                     calls.lock().expect("no relay panics").insert(call);
                     tokio::spawn(async move {
-                        let mut far = TcpStream::connect(target).await?;
-                        tokio::io::copy_bidirectional(&mut near, &mut far).await
+                        let mut outbound = TcpStream::connect(target).await?;
+                        tokio::io::copy_bidirectional(&mut inbound, &mut outbound).await
                     });
                 }
             });
@@ -124,7 +126,7 @@ async fn serve_chain(
     for (name, _) in &mut names {
         name.push_str(".default.svc.cluster.local");
     }
-    Ok((calls, serve_names(hosts, directory, &names, RESOLVER)?))
+    Ok((calls, start_dns_server(hosts, directory, &names, RESOLVER)?))
 }
 
 /// Creates a directory for the ConfigMap, with the pool's network and address, and one for each
@@ -140,12 +142,12 @@ fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Pa
     fs::write(object("raftpool")?.join("raftpool.toml"), config.to_string())?;
     let password = object("raftpool-wallet")?.join("wallet-password");
     fs::copy(network.password_file(), password)?;
-    make_key(&object("raftpool-accounts")?)?;
+    create_key_file(&object("raftpool-accounts")?)?;
     let authority = directory.join("authority").display().to_string();
-    tell(&["cluster", "ca", "init", &authority])?;
+    run_cli(&["cluster", "ca", "init", &authority])?;
     for index in (1..=PODS).map(|index| index.to_string()) {
         let out = format!("--out={}/raftpool-certificates-{index}", directory.display());
-        tell(&["cluster", "issue", &index, "--ca", &authority, &out, "--with-authority"])?;
+        run_cli(&["cluster", "issue", &index, "--ca", &authority, &out, "--with-authority"])?;
     }
     Ok(())
 }
@@ -163,8 +165,8 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
             Some(other) => bail!("the test does not know the field {other}"),
             None => text(&variable["value"])?.to_owned(),
         };
-        for (earlier, its_value) in &pod.environment {
-            value = value.replace(&format!("$({earlier})"), its_value);
+        for (earlier, earlier_value) in &pod.environment {
+            value = value.replace(&format!("$({earlier})"), earlier_value);
         }
         pod.environment.push((text(&variable["name"])?.into(), value));
     }
@@ -174,7 +176,7 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
         fs::create_dir(&source)?;
         set_owner(&source, 0, USER, 0o2775)?;
         match items(&spec["volumes"]).find(|volume| volume["name"] == mount["name"]) {
-            Some(volume) => fill(&source, volume, directory)?,
+            Some(volume) => populate_volume(&source, volume, directory)?,
             None => ensure!(set["volumeClaimTemplates"][0]["metadata"]["name"] == mount["name"]),
         }
         source.extend(mount["subPath"].as_str());
@@ -184,7 +186,7 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
 }
 
 /// Copies the keys of ConfigMaps and secrets into a volume.
-fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
+fn populate_volume(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
     let kinds = ["configMap", "secret", "projected"];
     let kind = kinds.iter().find_map(|kind| volume.get(kind));
     let kind = kind.with_context(|| format!("the test does not know {volume}"))?;
@@ -215,18 +217,23 @@ async fn form_cluster(pod: &Container) -> Result<()> {
     let manifest = fs::read_to_string(repository().join(MANIFEST))?;
     for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
         let line = line.replace("$file", "/etc/raftpool/raftpool.toml");
-        let words: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
-        wait::until(&line, DEADLINE, || async { pod.run(&words).await.map(Some) }).await?;
+        let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
+        wait::until(&line, DEADLINE, || async { pod.run(&args).await.map(Some) }).await?;
     }
     Ok(())
 }
 
 /// Posts credentials to a path under `/api/v1/account`, with the headers that an ingress controller
 /// adds.
-async fn through_ingress(pod: IpAddr, below: &str, scheme: &str, expected: u16) -> Result<()> {
+async fn post_through_ingress(
+    pod: IpAddr,
+    subpath: &str,
+    scheme: &str,
+    expected: u16,
+) -> Result<()> {
     let (status, body) = wait::until("the node responds", DEADLINE, || async {
         let response = reqwest::Client::new()
-            .post(format!("http://{pod}:8000/api/v1/account{below}"))
+            .post(format!("http://{pod}:8000/api/v1/account{subpath}"))
             .header("host", "pool.example")
             .header("origin", "https://pool.example")
             .header("sec-fetch-site", "same-origin")
@@ -240,6 +247,6 @@ async fn through_ingress(pod: IpAddr, below: &str, scheme: &str, expected: u16) 
         Ok(Some((status, body)))
     })
     .await?;
-    ensure!(status == expected, "{scheme} {below}: {status} {body}");
+    ensure!(status == expected, "{scheme} {subpath}: {status} {body}");
     Ok(())
 }

@@ -71,9 +71,9 @@ fn figures(line: &str) -> Vec<[f64; 2]> {
     let words = line.split(|c: char| !c.is_alphanumeric() && !",._".contains(c));
     let words = words.map(|word| word.trim_end_matches([',', '.']));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    let figure = |(place, word): (usize, &&str)| {
+    let figure = |(index, word): (usize, &&str)| {
         let word = word.to_lowercase();
-        let scale = words.get(place + 1).and_then(|next| unit(next));
+        let scale = words.get(index + 1).and_then(|next| unit(next));
         let number = match NUMBER_WORDS.iter().position(|name| *name == word) {
             Some(number) => number as f64,
             None if scale.is_some() && ["a", "an", "every"].contains(&word.as_str()) => 1.0,
@@ -85,22 +85,22 @@ fn figures(line: &str) -> Vec<[f64; 2]> {
 }
 
 /// Returns whether the line contains these values in order, possibly among other numbers.
-fn states(line: &str, values: &[u64]) -> bool {
+fn contains_values(line: &str, values: &[u64]) -> bool {
     let mut remaining = figures(line).into_iter();
     values.iter().all(|value| remaining.any(|figure| figure.contains(&(*value as f64))))
 }
 
 #[test]
-fn a_line_with_another_number_unit_or_order_does_not_state_the_values() {
+fn different_number_unit_or_order_does_not_match() {
     let values = [1_024, 90_000, 65_536];
-    assert!(states("| Rows | 1,024 in 1.5 min; 64 KiB |", &values));
-    assert!(!states("| Rows | 1,025 in 1.5 min; 64 KiB |", &values));
-    assert!(!states("| Rows | 1,024 in 1.5 s; 64 KiB |", &values));
-    assert!(!states("| Rows | 64 KiB; 1,024 in 1.5 min |", &values));
+    assert!(contains_values("| Rows | 1,024 in 1.5 min; 64 KiB |", &values));
+    assert!(!contains_values("| Rows | 1,025 in 1.5 min; 64 KiB |", &values));
+    assert!(!contains_values("| Rows | 1,024 in 1.5 s; 64 KiB |", &values));
+    assert!(!contains_values("| Rows | 64 KiB; 1,024 in 1.5 min |", &values));
 }
 
 #[test]
-fn the_limits_and_defaults_in_the_manual_are_those_of_the_code() -> Result<()> {
+fn documented_limits_and_defaults_match_the_code() -> Result<()> {
     let reference = read("docs/reference/configuration.md")?;
     let value = |source: &str| -> Result<u64> {
         let value = match source.split_once(':') {
@@ -110,7 +110,7 @@ fn the_limits_and_defaults_in_the_manual_are_those_of_the_code() -> Result<()> {
         value.with_context(|| format!("cannot evaluate {source}"))
     };
     let table = read("tests/testdata/figures.txt")?;
-    let (mut name, mut page, mut wrong) = ("", String::new(), Vec::new());
+    let (mut name, mut page, mut mismatches) = ("", String::new(), Vec::new());
     for row in table.lines() {
         if let Some(next) = row.strip_prefix("# ") {
             (name, page) = (next, read(&format!("docs/{next}"))?);
@@ -119,12 +119,12 @@ fn the_limits_and_defaults_in_the_manual_are_those_of_the_code() -> Result<()> {
             let (text, sources) = parts.with_context(|| format!("invalid row: {row}"))?;
             let values = sources.split(' ').map(value).collect::<Result<Vec<_>>>()?;
             let mut lines = page.lines();
-            if !lines.any(|line| line.contains(text) && states(line, &values)) {
-                wrong.push(format!("{name}: no line with `{text}` states {values:?}"));
+            if !lines.any(|line| line.contains(text) && contains_values(line, &values)) {
+                mismatches.push(format!("{name}: no line with `{text}` states {values:?}"));
             }
         }
     }
-    ensure!(wrong.is_empty(), "{}", wrong.join("\n"));
+    ensure!(mismatches.is_empty(), "{}", mismatches.join("\n"));
     Ok(())
 }
 
@@ -144,7 +144,7 @@ fn the_upgrade_guide_lists_every_command_version_with_its_release() -> Result<()
 }
 
 #[test]
-fn the_compatibility_table_has_the_versions_of_the_code() -> Result<()> {
+fn compatibility_table_matches_the_code() -> Result<()> {
     let page = read("docs/internals/compatibility.md")?;
     let commands = Release::ALL.map(|release| release.command_version().to_string());
     let commands = commands.join(" | ");
@@ -158,7 +158,7 @@ fn the_compatibility_table_has_the_versions_of_the_code() -> Result<()> {
 }
 
 #[test]
-fn the_headline_figures_in_the_readme_are_those_of_the_benchmarks() -> Result<()> {
+fn readme_figures_match_the_benchmarks() -> Result<()> {
     let (readme, benchmarks) = (read("README.md")?, read("docs/reference/benchmarks.md")?);
     let mut sections = readme.split("\n## ");
     let section = sections.find(|section| section.starts_with("Performance\n"));

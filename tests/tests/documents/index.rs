@@ -63,7 +63,7 @@ fn every_guide_for_miners_and_operators_is_a_help_topic() -> Result<()> {
 }
 
 #[test]
-fn the_pages_for_miners_have_no_configuration_and_no_operator_command() -> Result<()> {
+fn miner_pages_contain_no_operator_configuration() -> Result<()> {
     for page in pages_in(&["mining/"])? {
         let text = read(&format!("docs/{page}"))?;
         for mark in ["CONFIG", "raftpool.toml", "```toml"] {

@@ -6,169 +6,174 @@ use raftpool_monero_chain::regtest::RegtestWallet;
 use raftpool_monero_chain::{COINBASE_LOCK_BLOCKS, regtest};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
-use raftpool_tests::story::atomic;
+use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 
-use super::world::{COIN, World};
+use super::fixture::{COIN, MoneroFixture};
 
 const CREDIT_ATOMIC: u64 = 2_000_000_000_000;
 const MOVE: [&str; 2] = ["pool", "move-wallet"];
 const CHANGE: [&str; 4] = ["--coin", COIN, "--reason", "test"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn monero_is_added_only_when_confirmed_and_can_move_to_another_wallet() -> Result<()> {
-    let mut world = World::start().await?;
-    let done = run(&world).await;
-    if done.is_err() {
-        world.report().await;
+async fn monero_is_added_only_when_verified_and_can_change_wallets() -> Result<()> {
+    let mut fixture = MoneroFixture::start().await?;
+    let result = run(&fixture).await;
+    if result.is_err() {
+        fixture.report().await;
     }
-    done
+    result
 }
 
-async fn run(world: &World) -> Result<()> {
-    let first = world.pool.member(1)?;
+async fn run(fixture: &MoneroFixture) -> Result<()> {
+    let first = fixture.pool.member(1)?;
     let node = &first.process;
-    world.step("add the coin");
-    add(world, node).await?;
+    fixture.step("add the coin");
+    add(fixture, node).await?;
 
-    world.step("correct the unused coin");
-    let root = world.pool.root();
-    let second = RegtestWallet::start(&root.join("second"), &world.daemon).await?;
-    move_wallet(world, node, &world.wallet, &second).await?;
-    let paid = pay(world, node, &second, 1).await?;
+    fixture.step("correct the unused coin");
+    let root = fixture.pool.root();
+    let second = RegtestWallet::start(&root.join("second"), &fixture.daemon).await?;
+    move_wallet(fixture, node, &fixture.wallet, &second).await?;
+    let paid = pay(fixture, node, &second, 1).await?;
 
-    world.step("move the coin that is in use");
-    let third = RegtestWallet::start(&root.join("third"), &world.daemon).await?;
-    move_wallet(world, node, &second, &third).await?;
+    fixture.step("move the coin that is in use");
+    let third = RegtestWallet::start(&root.join("third"), &fixture.daemon).await?;
+    move_wallet(fixture, node, &second, &third).await?;
     drop(second);
     let apply = [&CHANGE[..], &["--apply"]].concat();
     wait::until("the new wallet is reconciled", DEADLINE, || async {
-        node.tell(&["payout", "reconcile"], &apply).map(Some)
+        node.run_cli(&["payout", "reconcile"], &apply).map(Some)
     })
     .await?;
-    node.tell(&["payout", "resume"], &CHANGE)?;
-    let total = pay(world, node, &third, 2).await?;
+    node.run_cli(&["payout", "resume"], &CHANGE)?;
+    let total = pay(fixture, node, &third, 2).await?;
     ensure!(paid < total && total <= 2 * CREDIT_ATOMIC, "{paid} {total}");
-    node.verify_books()
+    node.verify_ledger()
 }
 
 /// Adds the coin, after checking that it is not added with a wrong address, without a daemon or
 /// without a wallet.
-async fn add(world: &World, node: &NodeProcess) -> Result<()> {
-    let (right, wrong) = (world.wallet.address().as_str(), regtest::address(7));
-    let third = world.pool.member(3)?;
+async fn add(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
+    let (right, wrong) = (fixture.wallet.address().as_str(), regtest::address(7));
+    let third = fixture.pool.member(3)?;
     let third = &third.process;
-    world.configure(third, false)?;
-    edit(third, right, wrong.as_str())?;
+    fixture.configure(third, false)?;
+    replace_in_config(third, right, wrong.as_str())?;
     restart(third).await?;
-    until_reported(third, "this node has no [coins.monero.wallet] section").await?;
+    wait_until_reported(third, "this node has no [coins.monero.wallet] section").await?;
 
-    world.configure(node, true)?;
-    edit(node, right, wrong.as_str())?;
+    fixture.configure(node, true)?;
+    replace_in_config(node, right, wrong.as_str())?;
     restart(node).await?;
-    until_reported(node, &format!("but the wallet's address is {right}")).await?;
+    wait_until_reported(node, &format!("but the wallet's address is {right}")).await?;
 
-    let (url, unreachable) = (world.daemon.url(), format!("http://{}", free_address()?));
-    edit(node, wrong.as_str(), right)?;
-    edit(node, &url, &unreachable)?;
+    let (url, unreachable) = (fixture.daemon.url(), format!("http://{}", free_address()?));
+    replace_in_config(node, wrong.as_str(), right)?;
+    replace_in_config(node, &url, &unreachable)?;
     restart(node).await?;
-    until_reported(node, "no daemon has confirmed coins.monero.pool.network").await?;
+    wait_until_reported(node, "no daemon has confirmed coins.monero.pool.network").await?;
 
-    edit(node, &unreachable, &url)?;
-    restart_and_mine(world, node).await?;
+    replace_in_config(node, &unreachable, &url)?;
+    restart_and_mine(fixture, node).await?;
     wait::until("node 3 reports its address", DEADLINE, || async {
-        holds(&third.log(), &format!("but the ledger has {right}")).map(Some)
+        ensure_contains(&third.log(), &format!("but the ledger has {right}")).map(Some)
     })
     .await?;
-    ensure!(third.of_coin(COIN)?.stratum().is_none(), "node 3 mines");
+    ensure!(third.for_coin(COIN)?.stratum().is_none(), "node 3 mines");
     Ok(())
 }
 
 /// Waits until the cluster status reports `cause`, and checks that the coin is neither added nor
 /// mined.
-async fn until_reported(node: &NodeProcess, cause: &str) -> Result<()> {
+async fn wait_until_reported(node: &NodeProcess, cause: &str) -> Result<()> {
     let config = node.config_file().display().to_string();
     wait::until(cause, DEADLINE, || async {
         let status = raftpool_tests::command::run(&["cluster", "status", &config])?;
-        holds(&String::from_utf8(status.stdout)?, cause).map(Some)
+        ensure_contains(&String::from_utf8(status.stdout)?, cause).map(Some)
     })
     .await?;
     let coins = node.api("/api/v1/coins").await?;
     ensure!(coins["coins"][1].is_null(), "it was added: {coins}");
-    ensure!(node.of_coin(COIN)?.stratum().is_none(), "it is mined");
+    ensure!(node.for_coin(COIN)?.stratum().is_none(), "it is mined");
     Ok(())
 }
 
 async fn move_wallet(
-    world: &World,
+    fixture: &MoneroFixture,
     node: &NodeProcess,
     old: &RegtestWallet,
     new: &RegtestWallet,
 ) -> Result<()> {
-    edit(node, old.address().as_str(), new.address().as_str())?;
-    holds(&node.refusal(&MOVE, &CHANGE)?, "but the wallet's address")?;
-    edit(node, &old.url(), &new.url())?;
+    replace_in_config(node, old.address().as_str(), new.address().as_str())?;
+    ensure_contains(&node.cli_error(&MOVE, &CHANGE)?, "but the wallet's address")?;
+    replace_in_config(node, &old.url(), &new.url())?;
     let password_file = node.config_file().with_file_name("monero-password");
     std::fs::write(password_file, &new.login().password)?;
     wait::until("the coin moves", DEADLINE, || async {
         acknowledge_strays(node)?;
-        node.tell(&MOVE, &CHANGE).map(Some)
+        node.run_cli(&MOVE, &CHANGE).map(Some)
     })
     .await?;
     wait::until("node 1 stops mining", DEADLINE, || async {
-        holds(&node.log(), &format!("moved from {}", old.address()))?;
-        Ok(world.first.stratum().is_none().then_some(()))
+        ensure_contains(&node.log(), &format!("moved from {}", old.address()))?;
+        Ok(fixture.first.stratum().is_none().then_some(()))
     })
     .await?;
-    restart_and_mine(world, node).await
+    restart_and_mine(fixture, node).await
 }
 
 /// Acknowledges the blocks with which the test funds a wallet, which the scanner reports as stray.
 fn acknowledge_strays(node: &NodeProcess) -> Result<()> {
-    let listed = node.tell_json(&["block", "list-stray"], &["--coin", COIN])?;
+    let listed = node.run_cli_json(&["block", "list-stray"], &["--coin", COIN])?;
     for block in listed["blocks"].as_array().context("blocks")? {
         let hash = block["hash"].as_str().context("hash")?;
-        node.tell(&["block", "acknowledge"], &[&[hash][..], &CHANGE].concat())?;
+        node.run_cli(&["block", "acknowledge"], &[&[hash][..], &CHANGE].concat())?;
     }
     Ok(())
 }
 
 /// Credits the payee, funds the wallet, and waits for payout `id`. Returns the total that the payee
 /// has received, after checking it against the ledger.
-async fn pay(world: &World, node: &NodeProcess, wallet: &RegtestWallet, id: u64) -> Result<u64> {
-    let (payee, credit) = (world.payee.address().as_str(), CREDIT_ATOMIC.to_string());
-    world.daemon.generate(1, wallet.address()).await?;
-    world.generate(COINBASE_LOCK_BLOCKS + 5).await?;
-    let before = world.payee_balance().await?;
+async fn pay(
+    fixture: &MoneroFixture,
+    node: &NodeProcess,
+    wallet: &RegtestWallet,
+    id: u64,
+) -> Result<u64> {
+    let (payee, credit) = (fixture.payee.address().as_str(), CREDIT_ATOMIC.to_string());
+    fixture.daemon.generate(1, wallet.address()).await?;
+    fixture.generate(COINBASE_LOCK_BLOCKS + 5).await?;
+    let before = fixture.payee_balance().await?;
     let adjustment = [payee, "--credit", &credit, "--account=deposits", "--force"];
-    node.tell(&["miner", "adjust"], &[&adjustment[..], &CHANGE].concat())?;
+    node.run_cli(&["miner", "adjust"], &[&adjustment[..], &CHANGE].concat())?;
     wait::until("the payee's wallet has the payout", DEADLINE, || async {
-        world.generate(1).await?;
-        world.payee_balance().await?;
-        let outputs = world.payee.client().unspent_outputs().await?;
+        fixture.generate(1).await?;
+        fixture.payee_balance().await?;
+        let outputs = fixture.payee.client().unspent_outputs().await?;
         let in_blocks: u64 = outputs.iter().map(|it| it.amount_atomic).sum();
         Ok((in_blocks > before).then_some(()))
     })
     .await?;
-    world.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;
+    fixture.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;
     let is_done = |list: &serde_json::Value| {
         list["items"][0]["id"] == id && list["items"][0]["status"] == "confirmed"
     };
-    let confirmed = world.until("the payout is confirmed", "/api/v1/payouts", is_done);
+    let confirmed = fixture.until("the payout is confirmed", "/api/v1/payouts", is_done);
     confirmed.await?;
-    let received = world.payee_balance().await?;
-    let miner = world.first.api(&format!("/api/v1/miners/{payee}")).await?;
+    let received = fixture.payee_balance().await?;
+    let miner = fixture.first.api(&format!("/api/v1/miners/{payee}")).await?;
     let is_exact = atomic(&miner["paid_atomic"]) == Some(received.into());
     ensure!(is_exact, "the payee has {received}: {miner}");
     Ok(received)
 }
 
-fn edit(node: &NodeProcess, old: &str, new: &str) -> Result<()> {
+fn replace_in_config(node: &NodeProcess, old: &str, new: &str) -> Result<()> {
     let (text, old) = (std::fs::read_to_string(node.config_file())?, format!("\"{old}\""));
-    holds(&text, &old)?;
+    ensure_contains(&text, &old)?;
     let text = text.replace(&old, &format!("\"{new}\""));
     Ok(std::fs::write(node.config_file(), text)?)
 }
@@ -179,11 +184,11 @@ async fn restart(node: &NodeProcess) -> Result<()> {
 }
 
 /// Restarts node 1 and makes it the leader, because the other nodes are not restarted after a move.
-async fn restart_and_mine(world: &World, node: &NodeProcess) -> Result<()> {
+async fn restart_and_mine(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
     restart(node).await?;
     wait::until("node 1 listens for Monero miners", DEADLINE, || async {
-        Ok(world.first.stratum().map(drop))
+        Ok(fixture.first.stratum().map(drop))
     })
     .await?;
-    world.pool.insist(&["transfer"], &["1"]).await
+    fixture.pool.retry_command(&["transfer"], &["1"]).await
 }

@@ -6,11 +6,11 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use tokio::task::{JoinHandle, spawn_blocking};
 
-use super::world::World;
+use super::fixture::MoneroFixture;
 
 /// Starts the browser in the background, against node 1.
-pub fn switch_coins(world: &World) -> Result<JoinHandle<Result<()>>> {
-    let api = world.first.addresses().context("node 1 is down")?.api;
+pub fn switch_coins(fixture: &MoneroFixture) -> Result<JoinHandle<Result<()>>> {
+    let api = fixture.first.addresses().context("node 1 is down")?.api;
     let url = format!("http://{api}");
     Ok(spawn_blocking(move || {
         let status = Command::new("node")

@@ -3,33 +3,33 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, run, tell};
+use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, PoolOptions, tail};
 use raftpool_tests::wait;
 use serde_json::Value;
 
-use super::world::{COIN, World};
+use super::fixture::{COIN, MoneroFixture};
 
-pub fn back_up(world: &World) -> Result<PathBuf> {
-    let first = world.pool.member(1)?;
-    let created = first.process.tell(&["backup", "create"], &[])?;
+pub fn back_up(fixture: &MoneroFixture) -> Result<PathBuf> {
+    let first = fixture.pool.member(1)?;
+    let created = first.process.run_cli(&["backup", "create"], &[])?;
     let (name, _) = created.split_once(": ").context("the backup's name")?;
     Ok(first.directory().join("backups").join(name))
 }
 
 /// Verifies, exports and replays the ledger, and runs `doctor`.
-pub async fn inspect(world: &World) -> Result<()> {
-    world.pool.wait_same_books().await?;
-    let first = world.pool.member(1)?;
+pub async fn inspect(fixture: &MoneroFixture) -> Result<()> {
+    fixture.pool.wait_for_same_ledger().await?;
+    let first = fixture.pool.member(1)?;
     let node = &first.process;
-    let export = world.pool.root().join("monero.jsonl").display().to_string();
-    node.tell(&["ledger", "export"], &["--coin", COIN, "--output", &export])?;
-    let payee = world.payee.address().as_str();
-    holds(&std::fs::read_to_string(&export)?, payee)?;
-    let replayed = tell(&["ledger", "replay", export.as_str()])?;
-    holds(&replayed, "every balance is the sum of its entries")?;
+    let export = fixture.pool.root().join("monero.jsonl").display().to_string();
+    node.run_cli(&["ledger", "export"], &["--coin", COIN, "--output", &export])?;
+    let payee = fixture.payee.address().as_str();
+    ensure_contains(&std::fs::read_to_string(&export)?, payee)?;
+    let replayed = run_cli(&["ledger", "replay", export.as_str()])?;
+    ensure_contains(&replayed, "every balance is the sum of its entries")?;
 
     // The exit code also depends on the host.
     let config = node.config_file().display().to_string();
@@ -43,15 +43,15 @@ pub async fn inspect(world: &World) -> Result<()> {
         ensure!(is_fine, "doctor on {subject}: {printed}");
     }
     let public = format!("{printed}{}", node.log());
-    for login in [world.daemon.login(), world.wallet.login()] {
+    for login in [fixture.daemon.login(), fixture.wallet.login()] {
         ensure!(!public.contains(&login.password), "a password was printed");
     }
     Ok(())
 }
 
 /// Restores a backup from before the payout. The restored ledger must not pay the block again.
-pub async fn restore(world: &World, backup: &Path, payout: &Value) -> Result<()> {
-    let pool = &world.pool;
+pub async fn restore(fixture: &MoneroFixture, backup: &Path, payout: &Value) -> Result<()> {
+    let pool = &fixture.pool;
     for member in pool.members() {
         member.process.kill().await;
     }
@@ -59,34 +59,34 @@ pub async fn restore(world: &World, backup: &Path, payout: &Value) -> Result<()>
     std::fs::create_dir(&directory)?;
     let node = NodeProcess::new("restored", &directory, Vec::new())?;
     let (addresses, password) = (&pool.network.addresses, pool.network.password_file());
-    let text = configuration::alone(&PoolOptions::default(), addresses, password);
+    let text = configuration::standalone(&PoolOptions::default(), addresses, password);
     let text = text.replace("[node]\n", "[node]\nid = 9\n");
     std::fs::write(node.config_file(), text)?;
-    world.configure(&node, true)?;
-    node.tell(&["backup", "restore"], &[&backup.display().to_string()])?;
+    fixture.configure(&node, true)?;
+    node.run_cli(&["backup", "restore"], &[&backup.display().to_string()])?;
     node.start(&[]).await?;
-    let reconciled = reconcile(world, &node, payout).await;
+    let reconciled = reconcile(fixture, &node, payout).await;
     reconciled.with_context(|| format!("the restored node's log:\n{}", tail(&node.log(), 40)))
 }
 
-async fn reconcile(world: &World, node: &NodeProcess, payout: &Value) -> Result<()> {
+async fn reconcile(fixture: &MoneroFixture, node: &NodeProcess, payout: &Value) -> Result<()> {
     let hash = payout["tx_hash"].as_str().context("the payout's hash")?;
     let amount = payout["transfer_atomic"].as_str().context("its amount")?;
-    let (command, payee) = (["payout", "reconcile"], world.payee.address());
+    let (command, payee) = (["payout", "reconcile"], fixture.payee.address());
     wait::until("reconciliation finds the payout", DEADLINE, || async {
-        holds(&node.tell(&command, &["--coin", COIN])?, hash)?;
+        ensure_contains(&node.run_cli(&command, &["--coin", COIN])?, hash)?;
         Ok(Some(()))
     })
     .await?;
     // The wallet does not know the transaction's recipients.
     let paid = format!("{hash}:{payee}:{amount}");
     let apply = ["--coin", COIN, "--apply", "--reason", "restored"];
-    node.tell(&command, &[&apply[..], &["--paid", paid.as_str()]].concat())?;
+    node.run_cli(&command, &[&apply[..], &["--paid", paid.as_str()]].concat())?;
 
-    let monero = node.of_coin(COIN)?;
+    let monero = node.for_coin(COIN)?;
     let miner = monero.api(&format!("/api/v1/miners/{payee}")).await?;
     ensure!(miner["paid_atomic"] == amount, "{amount} was paid: {miner}");
-    let found = node.tell(&command, &["--coin", COIN])?;
-    holds(&found, "no executed transaction is missing")?;
-    node.verify_books()
+    let found = node.run_cli(&command, &["--coin", COIN])?;
+    ensure_contains(&found, "no executed transaction is missing")?;
+    node.verify_ledger()
 }

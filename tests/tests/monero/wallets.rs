@@ -6,17 +6,17 @@ use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Address, COINBASE_LOCK_BLOCKS};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::Value;
 
-use super::world::COIN;
+use super::fixture::COIN;
 
 const TENTH_ATOMIC: u64 = 100_000_000_000;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() -> Result<()> {
+async fn import_and_doctor_report_monero_wallet_limitations() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let path = |name: &str| directory.path().join(name);
     let daemon = RegtestDaemon::start(&path("daemon")).await?;
@@ -44,20 +44,20 @@ async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() 
     std::fs::write(&file, rows)?;
     setup.run_with(&restored).await?;
     let preview = setup.preview_import(&file).await?;
-    holds(&preview, "unavailable for 1 transaction")?;
+    ensure_contains(&preview, "unavailable for 1 transaction")?;
 
     setup.run_with(&wallet).await?;
     let preview = setup.preview_import(&file).await?;
-    holds(&preview, "Possibly already paid   0.100000000000 XMR")?;
-    holds(&preview, &format!("{paid}: balance"))?;
+    ensure_contains(&preview, "Possibly already paid   0.100000000000 XMR")?;
+    ensure_contains(&preview, &format!("{paid}: balance"))?;
     ensure!(!preview.contains("unavailable"), "{preview}");
     ensure!(setup.wallet_finding()?["severity"] == "fine");
     setup.check_reports(&paid)?;
     setup.check_reconciliation(&daemon, &wallet).await?;
 
     wallet.restrict().await?;
-    setup.check_named(&wallet, "--restricted-rpc").await?;
-    setup.check_named(&view_only, "view-only").await
+    setup.check_unusable_wallet(&wallet, "--restricted-rpc").await?;
+    setup.check_unusable_wallet(&view_only, "view-only").await
 }
 
 /// Sends 0.1 XMR to the payee and 0.2 XMR to the wallet itself, bypassing the pool, and mines until
@@ -120,11 +120,16 @@ impl Setup {
     }
 
     /// Repeats a command for Monero until its output contains `text`.
-    async fn until(&self, command: &[&str], options: &[&str], text: &str) -> Result<String> {
+    async fn wait_for_output(
+        &self,
+        command: &[&str],
+        options: &[&str],
+        text: &str,
+    ) -> Result<String> {
         let options = [options, &["--coin", COIN]].concat();
         wait::until(text, DEADLINE, || async {
             let printed = self.printed(command, &options)?;
-            holds(&printed, text)?;
+            ensure_contains(&printed, text)?;
             Ok(Some(printed))
         })
         .await
@@ -133,7 +138,7 @@ impl Setup {
     async fn preview_import(&self, file: &Path) -> Result<String> {
         let file = file.display().to_string();
         let options = [file.as_str(), "--dry-run"];
-        self.until(&["import"], &options, "Unassigned").await
+        self.wait_for_output(&["import"], &options, "Unassigned").await
     }
 
     /// Returns the wallet finding of `doctor`. The exit code is ignored, because it also depends on
@@ -149,9 +154,9 @@ impl Setup {
 
     fn check_reports(&self, miner: &Address) -> Result<()> {
         let note = "note: this covers only xelis; for another coin, add --coin monero";
-        holds(&self.printed(&["payout", "history"], &[])?, note)?;
-        holds(&self.printed(&["block", "list-stray"], &[])?, note)?;
-        holds(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
+        ensure_contains(&self.printed(&["payout", "history"], &[])?, note)?;
+        ensure_contains(&self.printed(&["block", "list-stray"], &[])?, note)?;
+        ensure_contains(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
         let selected = self.printed(&["payout", "history"], &["--coin", "xelis"])?;
         ensure!(selected == "no payouts\n", "{selected}");
         Ok(())
@@ -165,17 +170,17 @@ impl Setup {
     ) -> Result<()> {
         send(daemon, wallet, &regtest::address(3)).await?;
         let expected = "  0.100000000000 XMR to unknown payees";
-        let reconcile = self.until(&["payout", "reconcile"], &[], expected);
+        let reconcile = self.wait_for_output(&["payout", "reconcile"], &[], expected);
         reconcile.await.map(drop)
     }
 
     /// Checks that `doctor` and the node both report why the wallet cannot pay.
-    async fn check_named(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
+    async fn check_unusable_wallet(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
         self.run_with(wallet).await?;
         let finding = self.wallet_finding()?;
         ensure!(finding["severity"] == "problem", "{finding}");
-        holds(&finding.to_string(), cause)?;
-        let reconcile = self.until(&["payout", "reconcile"], &[], cause);
+        ensure_contains(&finding.to_string(), cause)?;
+        let reconcile = self.wait_for_output(&["payout", "reconcile"], &[], cause);
         reconcile.await.map(drop)
     }
 }

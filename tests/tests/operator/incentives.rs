@@ -3,13 +3,13 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 
 const APPLY: &[&str] = &["pool", "apply"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
+async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
     let pool = Pool::start(PoolOptions::default()).await?;
     let (node, miner) = (&pool.node, MINERS[0]);
     let plain = fs::read_to_string(node.config_file())?;
@@ -22,30 +22,30 @@ async fn incentives_are_tried_applied_funded_and_switched_off() -> Result<()> {
         ("referal_bps = 1", "did you mean `referral_bps`?"),
     ] {
         write(rules)?;
-        let refused = node.tell(APPLY, &["--dry-run"]).err().context(rules)?;
-        holds(&refused.to_string(), cause)?;
+        let error = node.run_cli(APPLY, &["--dry-run"]).err().context(rules)?;
+        ensure_contains(&error.to_string(), cause)?;
     }
 
     write(&format!("address_rebates_bps.\" {miner}\" = 5000\nbonus = {{}}"))?;
     let rebate = format!("settings.incentives.address_rebates_bps.\"{miner}\" = 5000\n");
-    let tried = node.tell(APPLY, &["--dry-run", "--yes"])?;
-    holds(&tried, &format!("+ {rebate}"))?;
-    holds(&tried, "+ settings.incentives.bonus.days_min = 5\n")?;
-    holds(&tried, "the pool collected no fees")?;
-    ensure!(!node.tell(&["pool", "show"], &[])?.contains(&rebate));
-    holds(&node.tell(APPLY, &["--yes"])?, "Estimated cost")?;
-    holds(&node.tell(&["pool", "show"], &[])?, &rebate)?;
-    ensure!(node.tell(APPLY, &[])?.starts_with("nothing to change"));
+    let preview = node.run_cli(APPLY, &["--dry-run", "--yes"])?;
+    ensure_contains(&preview, &format!("+ {rebate}"))?;
+    ensure_contains(&preview, "+ settings.incentives.bonus.days_min = 5\n")?;
+    ensure_contains(&preview, "the pool collected no fees")?;
+    ensure!(!node.run_cli(&["pool", "show"], &[])?.contains(&rebate));
+    ensure_contains(&node.run_cli(APPLY, &["--yes"])?, "Estimated cost")?;
+    ensure_contains(&node.run_cli(&["pool", "show"], &[])?, &rebate)?;
+    ensure!(node.run_cli(APPLY, &[])?.starts_with("nothing to change"));
 
-    let way =
+    let move_args =
         |from, to| ["--from", from, "--to", to, "--amount=2.5 XEL", "--force", "--reason=a try"];
-    node.tell(&["pool", "move"], &way("deposits", "bonus"))?;
-    let accounts = node.tell(&["pool", "accounts"], &[])?.replace(' ', "");
-    holds(&accounts, "\nbonus2.50000000XEL")?;
-    holds(&accounts, "\nincentives0.00000000XEL")?;
-    node.refusal(&["pool", "move"], &way("bonus", "reserve"))?;
+    node.run_cli(&["pool", "move"], &move_args("deposits", "bonus"))?;
+    let accounts = node.run_cli(&["pool", "accounts"], &[])?.replace(' ', "");
+    ensure_contains(&accounts, "\nbonus2.50000000XEL")?;
+    ensure_contains(&accounts, "\nincentives0.00000000XEL")?;
+    node.cli_error(&["pool", "move"], &move_args("bonus", "reserve"))?;
 
     write("")?;
-    node.tell(APPLY, &["--yes"])?;
-    holds(&node.tell(&["pool", "history"], &[])?, &format!("- {rebate}"))
+    node.run_cli(APPLY, &["--yes"])?;
+    ensure_contains(&node.run_cli(&["pool", "history"], &[])?, &format!("- {rebate}"))
 }

@@ -10,7 +10,7 @@ use rand::seq::SliceRandom;
 
 /// The moment at which the leader crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Death {
+pub enum LeaderCrash {
     /// At a named crash point in the payout code.
     At(PayoutPoint),
     /// The wallet has built the transaction, and its response is in flight.
@@ -19,7 +19,7 @@ pub enum Death {
     InsideSend,
 }
 
-impl Death {
+impl LeaderCrash {
     pub const ALL: [Self; 14] = [
         Self::At(PayoutPoint::BeforeSettle),
         Self::At(PayoutPoint::AfterSettle),
@@ -40,39 +40,39 @@ impl Death {
 
 /// A transient fault that occurs in addition to the crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Trouble {
+pub enum Fault {
     None,
     /// The wallet builds the transaction, but its response times out.
     WalletTimesOut,
     /// The daemon accepts the transaction and then loses its mempool.
     MempoolLost,
     /// The daemon rejects the next submissions with this error (protocol facts, section 6.3).
-    Refused(&'static str),
+    Rejected(&'static str),
     /// The transaction executes, then the chain is rewound and it returns to the mempool.
-    ReorderKeeps,
+    ReorgKeepsTx,
     /// The transaction executes, then the chain is rewound and it is dropped.
-    ReorderDrops,
+    ReorgDropsTx,
     /// The daemon is behind its peers and serves an outdated chain.
     Unsynced,
     /// The old leader is frozen instead of killed, and resumes after another node has been elected.
     TwoLeaders,
 }
 
-impl Trouble {
+impl Fault {
     const ALL: [Self; 15] = [
         Self::None,
         Self::WalletTimesOut,
         Self::MempoolLost,
-        Self::Refused("TX_ALREADY_IN_BLOCKCHAIN"),
-        Self::Refused("TX_ALREADY_IN_MEMPOOL"),
-        Self::Refused("TX_NONCE_ALREADY_USED"),
-        Self::Refused("INVALID_TX_NONCE_MEMPOOL_CACHE"),
-        Self::Refused("INVALID_NONCE"),
-        Self::Refused("INVALID_REFERENCE_BLOCK_HEIGHT"),
-        Self::Refused("INVALID_TX_VERSION"),
-        Self::Refused("INVALID_TX_FEE"),
-        Self::ReorderKeeps,
-        Self::ReorderDrops,
+        Self::Rejected("TX_ALREADY_IN_BLOCKCHAIN"),
+        Self::Rejected("TX_ALREADY_IN_MEMPOOL"),
+        Self::Rejected("TX_NONCE_ALREADY_USED"),
+        Self::Rejected("INVALID_TX_NONCE_MEMPOOL_CACHE"),
+        Self::Rejected("INVALID_NONCE"),
+        Self::Rejected("INVALID_REFERENCE_BLOCK_HEIGHT"),
+        Self::Rejected("INVALID_TX_VERSION"),
+        Self::Rejected("INVALID_TX_FEE"),
+        Self::ReorgKeepsTx,
+        Self::ReorgDropsTx,
         Self::Unsynced,
         Self::TwoLeaders,
     ];
@@ -81,31 +81,31 @@ impl Trouble {
 /// When the fault starts. For [`Fault::TwoLeaders`], this selects whether the old leader resumes
 /// right after the election or only after the new leader has completed the payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum When {
-    FromTheBeginning,
-    AfterTheDeath,
+pub enum FaultTiming {
+    FromStart,
+    AfterCrash,
 }
 
-impl When {
-    pub const ALL: [Self; 2] = [Self::FromTheBeginning, Self::AfterTheDeath];
+impl FaultTiming {
+    pub const ALL: [Self; 2] = [Self::FromStart, Self::AfterCrash];
 }
 
 #[derive(Debug, Clone, Copy)]
 pub struct Combination {
-    pub death: Death,
-    pub trouble: Trouble,
-    pub when: When,
+    pub crash: LeaderCrash,
+    pub fault: Fault,
+    pub timing: FaultTiming,
 }
 
 /// Returns all combinations, grouped by crash point.
 pub fn combinations() -> Vec<Combination> {
     let mut all = Vec::new();
-    for death in Death::ALL {
-        for trouble in Trouble::ALL {
-            for when in When::ALL {
+    for crash in LeaderCrash::ALL {
+        for fault in Fault::ALL {
+            for timing in FaultTiming::ALL {
                 // Timing is irrelevant without a fault.
-                if trouble != Trouble::None || when == When::FromTheBeginning {
-                    all.push(Combination { death, trouble, when });
+                if fault != Fault::None || timing == FaultTiming::FromStart {
+                    all.push(Combination { crash, fault, timing });
                 }
             }
         }
@@ -115,25 +115,25 @@ pub fn combinations() -> Vec<Combination> {
 
 /// Returns a random sample that contains each fault once and each crash point at least once.
 pub fn sample(random: &mut StdRng) -> Vec<Combination> {
-    let mut deaths = Death::ALL.to_vec();
-    deaths.push(Death::ALL[random.random_range(0..Death::ALL.len())]);
-    deaths.shuffle(random);
-    let drawn = Trouble::ALL.into_iter().zip(deaths);
-    let mut drawn: Vec<_> = drawn
-        .map(|(trouble, death)| Combination {
-            death,
-            trouble,
-            when: match trouble {
-                Trouble::None => When::FromTheBeginning,
-                _ => When::ALL[random.random_range(0..When::ALL.len())],
+    let mut crashes = LeaderCrash::ALL.to_vec();
+    crashes.push(LeaderCrash::ALL[random.random_range(0..LeaderCrash::ALL.len())]);
+    crashes.shuffle(random);
+    let sampled = Fault::ALL.into_iter().zip(crashes);
+    let mut sampled: Vec<_> = sampled
+        .map(|(fault, crash)| Combination {
+            crash,
+            fault,
+            timing: match fault {
+                Fault::None => FaultTiming::FromStart,
+                _ => FaultTiming::ALL[random.random_range(0..FaultTiming::ALL.len())],
             },
         })
         .collect();
-    drawn.shuffle(random);
-    drawn
+    sampled.shuffle(random);
+    sampled
 }
 
-impl fmt::Display for Death {
+impl fmt::Display for LeaderCrash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::At(point) => point.fmt(f),
@@ -145,21 +145,21 @@ impl fmt::Display for Death {
 
 impl fmt::Display for Combination {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}, ", self.death)?;
-        let trouble = match self.trouble {
-            Trouble::None => return f.write_str("nothing else"),
-            Trouble::WalletTimesOut => "wallet times out",
-            Trouble::MempoolLost => "mempool lost",
-            Trouble::Refused(kind) => kind,
-            Trouble::ReorderKeeps => "reorder keeps",
-            Trouble::ReorderDrops => "reorder drops",
-            Trouble::Unsynced => "unsynced daemon",
-            Trouble::TwoLeaders => "two leaders",
+        write!(f, "{}, ", self.crash)?;
+        let fault = match self.fault {
+            Fault::None => return f.write_str("nothing else"),
+            Fault::WalletTimesOut => "wallet times out",
+            Fault::MempoolLost => "mempool lost",
+            Fault::Rejected(kind) => kind,
+            Fault::ReorgKeepsTx => "reorder keeps",
+            Fault::ReorgDropsTx => "reorder drops",
+            Fault::Unsynced => "unsynced daemon",
+            Fault::TwoLeaders => "two leaders",
         };
-        let when = match self.when {
-            When::FromTheBeginning => "from the beginning",
-            When::AfterTheDeath => "after the death",
+        let timing = match self.timing {
+            FaultTiming::FromStart => "from the beginning",
+            FaultTiming::AfterCrash => "after the death",
         };
-        write!(f, "{trouble}, {when}")
+        write!(f, "{fault}, {timing}")
     }
 }

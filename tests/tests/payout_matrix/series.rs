@@ -11,7 +11,7 @@ use raftpool_devnet::Dialect;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, SHORT_ELECTION_TIMEOUT_MS};
 use raftpool_tests::environment;
 use raftpool_tests::processes::PoolOptions;
-use raftpool_tests::story::hashing_options;
+use raftpool_tests::scenario::hashing_options;
 use serde_json::json;
 
 /// Maximum rounds per cluster. Later rounds are slower, because there is more history to audit.
@@ -21,12 +21,12 @@ const ROUNDS_MAX: usize = 29;
 #[derive(Default)]
 pub struct Report {
     /// Number of rounds in which the leader crashed.
-    pub met: usize,
+    pub crashed: usize,
     /// Failed combinations and their errors.
     pub failed: Vec<String>,
     rounds: usize,
     clusters: usize,
-    took: Duration,
+    duration: Duration,
 }
 
 impl fmt::Display for Report {
@@ -37,9 +37,9 @@ impl fmt::Display for Report {
              {:.1} s",
             self.rounds,
             self.clusters,
-            self.met,
+            self.crashed,
             self.failed.len(),
-            self.took.as_secs_f64()
+            self.duration.as_secs_f64()
         )
     }
 }
@@ -51,19 +51,19 @@ pub async fn run_in_clusters<C: fmt::Display + Copy>(
     round: impl AsyncFn(&ClusterPool, C) -> Result<bool>,
 ) -> Report {
     let (mut report, started) = (Report::default(), Instant::now());
-    let mut left = combinations;
-    while !left.is_empty() {
+    let mut remaining = combinations;
+    while !remaining.is_empty() {
         report.clusters += 1;
-        let done = run_in_one(left, &round, &mut report).await;
-        left = &left[done..];
+        let done = run_in_one_cluster(remaining, &round, &mut report).await;
+        remaining = &remaining[done..];
     }
-    report.took = started.elapsed();
+    report.duration = started.elapsed();
     report
 }
 
 /// Runs combinations on one cluster until a round fails or the limit is reached. Returns the number
 /// consumed.
-async fn run_in_one<C: fmt::Display + Copy>(
+async fn run_in_one_cluster<C: fmt::Display + Copy>(
     combinations: &[C],
     round: impl AsyncFn(&ClusterPool, C) -> Result<bool>,
     report: &mut Report,
@@ -81,16 +81,16 @@ async fn run_in_one<C: fmt::Display + Copy>(
         done += 1;
         report.rounds += 1;
         let dialect = dialect_of(report.rounds);
-        let outcome = match speak(&pool, dialect).await {
+        let outcome = match set_dialect(&pool, dialect).await {
             Ok(()) => round(&pool, *combination).await,
             Err(error) => Err(error),
         };
         let seconds = started.elapsed().as_secs_f64();
         match outcome {
-            Ok(is_met) => {
-                report.met += usize::from(is_met);
-                let not = if is_met { "" } else { ", NOT MET" };
-                println!("{combination} ({dialect}): paid once{not}; {seconds:.1} s");
+            Ok(has_crashed) => {
+                report.crashed += usize::from(has_crashed);
+                let note = if has_crashed { "" } else { ", NOT MET" };
+                println!("{combination} ({dialect}): paid once{note}; {seconds:.1} s");
             }
             Err(error) => {
                 println!("{combination} ({dialect}): FAILED; {seconds:.1} s: {error:#}");
@@ -115,9 +115,9 @@ fn dialect_of(round: usize) -> Dialect {
     environment::dialect().unwrap_or(Dialect::ALL[round % Dialect::ALL.len()])
 }
 
-async fn speak(pool: &ClusterPool, dialect: Dialect) -> Result<()> {
-    let words = json!({"dialect": dialect});
-    pool.network.control("dialect", words).await.map(drop)
+async fn set_dialect(pool: &ClusterPool, dialect: Dialect) -> Result<()> {
+    let body = json!({"dialect": dialect});
+    pool.network.control("dialect", body).await.map(drop)
 }
 
 async fn start() -> Result<Arc<ClusterPool>> {
@@ -147,7 +147,7 @@ async fn stop(pool: &ClusterPool) -> Result<()> {
     let stopped = join_all(members.iter().map(|member| member.process.stop())).await;
     for (member, is_clean) in members.iter().zip(stopped) {
         ensure!(is_clean, "node {} did not stop cleanly", member.id);
-        let verified = member.process.verify_books();
+        let verified = member.process.verify_ledger();
         verified.with_context(|| format!("node {}", member.id))?;
     }
     Ok(())

@@ -63,11 +63,11 @@ impl Exchanges {
     /// was not recorded fails, because a released node rejects unknown fields.
     pub fn serve(directory: &Path, recorded: Vec<Exchange>) -> Result<Self> {
         let exchanges = Self(Arc::new(Mutex::new(recorded)));
-        let left = exchanges.clone();
+        let remaining = exchanges.clone();
         serve(directory, move |request| {
-            let mut left = left.0.lock().expect("no panic");
-            let position = left.iter().position(|each| each.request == request);
-            let response = position.map(|position| left.remove(position).response);
+            let mut remaining = remaining.0.lock().expect("no panic");
+            let position = remaining.iter().position(|each| each.request == request);
+            let response = position.map(|position| remaining.remove(position).response);
             std::future::ready(response.with_context(|| format!("not recorded: {request:?}")))
         })?;
         Ok(exchanges)

@@ -32,15 +32,15 @@ impl<'a> Document<'a> {
     }
 
     fn operation(&mut self, name: &str, operation: &'a Value) {
-        let words = self.found.entry(name.to_owned()).or_default();
+        let items = self.found.entry(name.to_owned()).or_default();
         for parameter in operation["parameters"].as_array().into_iter().flatten() {
             if parameter["in"] == "query" {
-                words.insert(format!("?{}", parameter["name"].as_str().unwrap_or_default()));
+                items.insert(format!("?{}", parameter["name"].as_str().unwrap_or_default()));
             }
         }
-        let answers = operation["responses"].as_object().into_iter().flatten();
-        for (_, answer) in answers.filter(|(status, _)| status.starts_with('2')) {
-            self.content(name, answer);
+        let responses = operation["responses"].as_object().into_iter().flatten();
+        for (_, response) in responses.filter(|(status, _)| status.starts_with('2')) {
+            self.content(name, response);
         }
         self.content(&format!("{name} body"), &operation["requestBody"]);
     }
@@ -52,79 +52,79 @@ impl<'a> Document<'a> {
     }
 
     /// Collects the fields of the object at `path` within a message, recursively.
-    fn fields(&mut self, name: &str, place: &str, schema: &'a Value, depth: usize) {
+    fn fields(&mut self, name: &str, path: &str, schema: &'a Value, depth: usize) {
         if depth == 0 {
             return;
         }
-        for shape in self.shapes(schema) {
-            for (field, value) in shape["properties"].as_object().into_iter().flatten() {
-                self.field(name, place, field, value, depth - 1);
+        for variant in self.variants(schema) {
+            for (field, value) in variant["properties"].as_object().into_iter().flatten() {
+                self.field(name, path, field, value, depth - 1);
             }
             for others in ["additionalProperties", "unevaluatedProperties"] {
-                if shape[others].is_object() {
-                    self.field(name, place, "*", &shape[others], depth - 1);
+                if variant[others].is_object() {
+                    self.field(name, path, "*", &variant[others], depth - 1);
                 }
             }
-            if shape["items"].is_object() {
-                self.fields(name, &format!("{place}[]"), &shape["items"], depth - 1);
+            if variant["items"].is_object() {
+                self.fields(name, &format!("{path}[]"), &variant["items"], depth - 1);
             }
         }
     }
 
     /// Records a field with its types (`height:integer`) and any enumerated values
     /// (`status=settled`).
-    fn field(&mut self, name: &str, place: &str, field: &str, schema: &'a Value, depth: usize) {
-        let mut words = BTreeSet::new();
-        for shape in self.shapes(schema) {
-            let item = self.shapes(&shape["items"]);
-            for shape in item.into_iter().chain([shape]) {
-                let kinds = shape["type"]
+    fn field(&mut self, name: &str, path: &str, field: &str, schema: &'a Value, depth: usize) {
+        let mut items = BTreeSet::new();
+        for variant in self.variants(schema) {
+            let item = self.variants(&variant["items"]);
+            for variant in item.into_iter().chain([variant]) {
+                let kinds = variant["type"]
                     .as_array()
-                    .map_or(vec![&shape["type"]], |all| all.iter().collect());
+                    .map_or(vec![&variant["type"]], |all| all.iter().collect());
                 let kinds = kinds.into_iter().filter_map(Value::as_str);
                 let plain = kinds.filter(|kind| !["array", "object", "null"].contains(kind));
-                words.extend(plain.map(|kind| format!("{field}:{kind}")));
+                items.extend(plain.map(|kind| format!("{field}:{kind}")));
                 let values =
-                    shape["enum"].as_array().into_iter().flatten().chain(shape.get("const"));
-                words.extend(
+                    variant["enum"].as_array().into_iter().flatten().chain(variant.get("const"));
+                items.extend(
                     values.filter_map(Value::as_str).map(|value| format!("{field}={value}")),
                 );
             }
         }
-        if words.is_empty() {
-            words.insert(field.to_owned());
+        if items.is_empty() {
+            items.insert(field.to_owned());
         }
-        let subject = format!("{name} {place}").trim_end().to_owned();
-        self.found.entry(subject).or_default().extend(words);
-        let inner = format!("{place}.{field}");
+        let subject = format!("{name} {path}").trim_end().to_owned();
+        self.found.entry(subject).or_default().extend(items);
+        let inner = format!("{path}.{field}");
         self.fields(name, inner.trim_start_matches('.'), schema, depth);
     }
 
     /// Resolves a schema's references and alternatives, and returns all resulting schemas.
-    fn shapes(&self, schema: &'a Value) -> Vec<&'a Value> {
-        let mut shapes = Vec::new();
-        let mut open = vec![schema];
-        while let Some(schema) = open.pop() {
+    fn variants(&self, schema: &'a Value) -> Vec<&'a Value> {
+        let mut variants = Vec::new();
+        let mut pending = vec![schema];
+        while let Some(schema) = pending.pop() {
             if let Some(reference) = schema["$ref"].as_str() {
-                open.push(&self.schemas[reference.rsplit('/').next().unwrap_or_default()]);
+                pending.push(&self.schemas[reference.rsplit('/').next().unwrap_or_default()]);
             }
             for kind in ["oneOf", "anyOf", "allOf"] {
-                open.extend(schema[kind].as_array().into_iter().flatten());
+                pending.extend(schema[kind].as_array().into_iter().flatten());
             }
-            shapes.push(schema);
+            variants.push(schema);
         }
-        shapes
+        variants
     }
 }
 
 #[test]
-fn every_path_parameter_and_field_of_the_api_that_was_released_is_still_there() -> Result<()> {
+fn released_api_surface_is_preserved() -> Result<()> {
     let document: Value = serde_json::from_str(&read("dashboard/openapi.json")?)?;
     compare("api", Document::read("api", &document)?)
 }
 
 #[test]
-fn every_path_parameter_and_field_of_the_panel_that_was_released_is_still_there() -> Result<()> {
+fn released_panel_api_surface_is_preserved() -> Result<()> {
     let document: Value = serde_json::from_str(&read("dashboard/panel.openapi.json")?)?;
     compare("panel", Document::read("panel", &document)?)
 }

@@ -37,10 +37,10 @@ impl<'a> Schema<'a> {
         for line in text.lines().filter_map(|line| line.strip_prefix(PACKAGE)) {
             let (path, rest) = line.split_once(" = ").context("no number")?;
             let (owner, name) = path.rsplit_once('.').context("no field")?;
-            let mut words = rest.split(' ');
-            let number = words.next().context("no number")?.parse()?;
+            let mut tokens = rest.split(' ');
+            let number = tokens.next().context("no number")?.parse()?;
             // Enum values have no type.
-            let Some(kind) = words.next_back() else {
+            let Some(kind) = tokens.next_back() else {
                 enumerations.insert(owner);
                 continue;
             };
@@ -139,7 +139,7 @@ fn a_release_adds_at_most_one_command_version() -> Result<()> {
 }
 
 #[test]
-fn no_unreleased_command_or_field_claims_a_released_command_version() -> Result<()> {
+fn unreleased_commands_and_fields_require_the_next_version() -> Result<()> {
     let text = read("proto/schema.txt")?;
     let schema = Schema::parse(&text)?;
     if is_recording() {
@@ -158,7 +158,7 @@ fn no_unreleased_command_or_field_claims_a_released_command_version() -> Result<
 
 /// Negative control for the test above.
 #[test]
-fn a_command_or_field_that_the_list_lacks_is_found_with_its_version() -> Result<()> {
+fn unlisted_command_or_field_is_detected_with_its_version() -> Result<()> {
     let text = read("proto/schema.txt")?;
     let schema = Schema::parse(&text)?;
     for (owner, name, path, version) in [

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::make_key;
-use raftpool_tests::command::tell;
+use raftpool_tests::account::create_key_file;
+use raftpool_tests::command::run_cli;
 
 use super::list::{Surface, add, compare, is_recording, read, released, repository};
 
@@ -30,10 +30,10 @@ fn commands(page: &str) -> Surface {
             names.push(command);
         }
         let row = line.strip_prefix("| `").and_then(|row| row.split_once("` | "));
-        let Some((form, about)) = row else {
+        let Some((form, help_text)) = row else {
             continue;
         };
-        let word = match form.split_once(' ') {
+        let argument = match form.split_once(' ') {
             Some((flag, _)) if flag.starts_with("--") => format!("{flag}="),
             None if form.starts_with("--") => form.to_owned(),
             _ => {
@@ -41,9 +41,9 @@ fn commands(page: &str) -> Surface {
                 format!("${arguments}")
             }
         };
-        let words = spellings(&word, about.trim_end_matches(" |"));
+        let forms = spellings(&argument, help_text.trim_end_matches(" |"));
         for name in &names {
-            commands.entry(name.clone()).or_default().extend(words.clone());
+            commands.entry(name.clone()).or_default().extend(forms.clone());
         }
     }
     commands
@@ -51,26 +51,26 @@ fn commands(page: &str) -> Surface {
 
 /// Returns a flag or argument and its aliases, each alone and with every value listed in its
 /// description.
-fn spellings(word: &str, description: &str) -> Vec<String> {
+fn spellings(argument: &str, description: &str) -> Vec<String> {
     let mut parts = description.split(" Alias: ");
-    let about = parts.next().unwrap_or_default().trim_end_matches('.');
-    let choices = about.split("; ");
+    let help_text = parts.next().unwrap_or_default().trim_end_matches('.');
+    let choices = help_text.split("; ");
     let choices = choices.filter(|part| part.starts_with('`') && part.ends_with('`'));
     let choices: Vec<_> = choices.flat_map(|part| part.split(", ")).collect();
-    let name = word.trim_end_matches('=');
-    let ending = &word[name.len()..];
-    let mut words = Vec::new();
+    let name = argument.trim_end_matches('=');
+    let ending = &argument[name.len()..];
+    let mut forms = Vec::new();
     for name in parts.map(|alias| alias.trim_matches(['`', '.'])).chain([name]) {
-        words.push(format!("{name}{ending}"));
+        forms.push(format!("{name}{ending}"));
         for choice in &choices {
-            words.push(format!("{name}={}", choice.trim_matches('`')));
+            forms.push(format!("{name}={}", choice.trim_matches('`')));
         }
     }
-    words
+    forms
 }
 
 #[test]
-fn every_command_and_flag_that_was_released_is_still_there() -> Result<()> {
+fn released_commands_and_flags_are_preserved() -> Result<()> {
     compare("command", commands(&read("docs/reference/commands.md")?))
 }
 
@@ -133,7 +133,7 @@ fn the_released_configurations_together_set_every_released_key() -> Result<()> {
 }
 
 #[test]
-fn a_configuration_with_every_key_that_was_released_is_accepted() -> Result<()> {
+fn released_configurations_are_accepted() -> Result<()> {
     for (name, text) in configurations()? {
         let directory = tempfile::tempdir()?;
         let file = directory.path().join("raftpool.toml");
@@ -153,22 +153,22 @@ fn a_configuration_with_every_key_that_was_released_is_accepted() -> Result<()> 
         }
         let key = rcgen::generate_simple_self_signed(["pool.example".to_owned()])?;
         std::fs::write(directory.path().join("authority.pem"), key.cert.pem())?;
-        make_key(directory.path())?;
-        tell(&["config".as_ref(), "check".as_ref(), file.as_os_str()]).context(name)?;
+        create_key_file(directory.path())?;
+        run_cli(&["config".as_ref(), "check".as_ref(), file.as_os_str()]).context(name)?;
     }
     Ok(())
 }
 
 #[test]
-fn help_and_short_flags_are_understood_as_they_were() -> Result<()> {
-    let help = tell(&["help", "cluster", "add"])?;
-    ensure!(tell(&["cluster", "help", "add"])? == help);
-    ensure!(tell(&["cluster", "add", "-h"])?.contains(" cluster add [OPTIONS] <CONFIG>"));
-    ensure!(tell(&["-V"])? == tell(&["--version"])?);
+fn help_and_short_flags_keep_their_meaning() -> Result<()> {
+    let help = run_cli(&["help", "cluster", "add"])?;
+    ensure!(run_cli(&["cluster", "help", "add"])? == help);
+    ensure!(run_cli(&["cluster", "add", "-h"])?.contains(" cluster add [OPTIONS] <CONFIG>"));
+    ensure!(run_cli(&["-V"])? == run_cli(&["--version"])?);
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml").display().to_string();
     let address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
-    tell(&["config", "init", "single", "--pool-address", address, "-o", &file])?;
-    tell(&["config", "check", &file])?;
+    run_cli(&["config", "init", "single", "--pool-address", address, "-o", &file])?;
+    run_cli(&["config", "check", &file])?;
     Ok(())
 }

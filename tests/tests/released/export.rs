@@ -4,13 +4,13 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, refusal, tell};
+use raftpool_tests::command::{cli_error, ensure_contains, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool};
-use raftpool_tests::story::{Through, find_block, hashing_options, mine_until_quiet};
-use raftpool_tests::upgrade::{Release, tell_with};
+use raftpool_tests::scenario::{PoolView, find_block, hashing_options, mine_until_paid};
+use raftpool_tests::upgrade::{Release, run_cli_with};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -22,12 +22,12 @@ const TABLE: &str = "export.csv";
 const INCENTIVES: &str = "export-incentives.jsonl";
 
 /// Finds a block and pays it out.
-pub(crate) async fn fill_ledger(pool: Through<'_>) -> Result<()> {
+pub(crate) async fn fill_ledger(pool: PoolView<'_>) -> Result<()> {
     let blocks = json!({"count": 2});
     pool.network.control("produce_blocks", blocks).await?;
     wait::until("miners are served", DEADLINE, || async { Ok(pool.node.stratum()) }).await?;
     find_block(pool).await?;
-    mine_until_quiet(pool).await
+    mine_until_paid(pool).await
 }
 
 async fn record(release: Release, program: &Path) -> Result<()> {
@@ -35,11 +35,11 @@ async fn record(release: Release, program: &Path) -> Result<()> {
     let network = &SimulatedNetwork::start(directory.path(), &options).await?;
     let node =
         &NodeProcess::new("node", directory.path(), Vec::new())?.with_program(program.into());
-    let config = configuration::alone(&options, &network.addresses, network.password_file());
+    let config = configuration::standalone(&options, &network.addresses, network.password_file());
     fs::write(node.config_file(), &config)?;
     node.start(&[]).await?;
-    fill_ledger(Through { network, node }).await?;
-    let run = |command| tell_with(program, command, &node.config_file());
+    fill_ledger(PoolView { network, node }).await?;
+    let run = |command| run_cli_with(program, command, &node.config_file());
     let plain = run("ledger export")?;
     release.write_fixture(TABLE, run("ledger export --format=csv")?.as_bytes())?;
     if release != Release::First {
@@ -64,12 +64,12 @@ fn rows(export: &str) -> Result<Vec<Value>> {
 fn check_replay(export: &str, file: &Path) -> Result<()> {
     let replay = ["ledger", "replay", &file.display().to_string()];
     fs::write(file, export)?;
-    holds(&tell(&replay)?, "every balance is")?;
+    ensure_contains(&run_cli(&replay)?, "every balance is")?;
     let mut lines = export.lines();
     let payout = lines.find(|line| line.contains("\"payout_confirmed\""));
     let payout = format!("{}\n", payout.context("there is no payout")?);
     fs::write(file, export.replace(&payout, ""))?;
-    refusal(&replay).map(drop)
+    cli_error(&replay).map(drop)
 }
 
 /// Checks that every current row is of a kind that the release wrote, and has that kind's fields.
@@ -77,25 +77,25 @@ fn check_readable(current: &str, released: &str) -> Result<()> {
     let (current, released) = (rows(current)?, rows(released)?);
     ensure!(current[0]["format"] == released[0]["format"]);
     for row in &current {
-        let is_like =
+        let is_same_kind =
             |other: &&Value| (&other["row"], &other["kind"]) == (&row["row"], &row["kind"]);
-        let like = released.iter().find(is_like);
-        let mut like = like.with_context(|| format!("unknown row {row}"))?.clone();
+        let template = released.iter().find(is_same_kind);
+        let mut template = template.with_context(|| format!("unknown row {row}"))?.clone();
         // The affected accounts differ from row to row.
-        if let Some(amounts) = like.get_mut("amounts") {
+        if let Some(amounts) = template.get_mut("amounts") {
             *amounts = json!({});
         }
-        check_fields(&like, row).with_context(|| row.to_string())?;
+        check_fields(&template, row).with_context(|| row.to_string())?;
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_exports_of_every_release_replay_and_a_current_one_has_their_format() -> Result<()> {
+async fn released_exports_replay_and_current_format_matches() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     fill_ledger((&pool).into()).await?;
-    let current = pool.node.tell(&["ledger", "export"], &[])?;
-    let table = pool.node.tell(&["ledger", "export"], &["--format=csv"])?;
+    let current = pool.node.run_cli(&["ledger", "export"], &[])?;
+    let table = pool.node.run_cli(&["ledger", "export"], &["--format=csv"])?;
     let file = pool.directory().join(PLAIN);
     for release in Release::ALL {
         if let Some(program) = release.program_to_record(PLAIN)? {

@@ -23,9 +23,9 @@ pub fn released(kind: &str) -> Result<Surface> {
     let text = read("tests/testdata/released/interfaces.txt")?;
     let lines = text.lines().filter(|line| line.starts_with(kind));
     let surface = lines.map(|line| {
-        let (subject, words) = line.split_once(": ").unwrap_or((line, ""));
-        let words = words.split_whitespace().map(str::to_owned);
-        (subject.to_owned(), words.collect())
+        let (subject, items) = line.split_once(": ").unwrap_or((line, ""));
+        let items = items.split_whitespace().map(str::to_owned);
+        (subject.to_owned(), items.collect())
     });
     let surface: Surface = surface.collect();
     ensure!(!surface.is_empty(), "nothing of the kind {kind}");
@@ -38,17 +38,17 @@ pub fn is_recording() -> bool {
 
 /// Checks that `current` contains every released item. When recording, adds `current` to the list
 /// instead.
-pub fn compare(kind: &str, now: Surface) -> Result<()> {
+pub fn compare(kind: &str, current: Surface) -> Result<()> {
     if is_recording() {
-        return add(now);
+        return add(current);
     }
     let mut missing = String::new();
-    for (subject, words) in released(kind)? {
-        match now.get(&subject) {
+    for (subject, items) in released(kind)? {
+        match current.get(&subject) {
             None => writeln!(missing, "  {subject}")?,
             Some(present) => {
-                for word in words.difference(present) {
-                    writeln!(missing, "  {subject}: {word}")?;
+                for item in items.difference(present) {
+                    writeln!(missing, "  {subject}: {item}")?;
                 }
             }
         }
@@ -60,21 +60,21 @@ pub fn compare(kind: &str, now: Surface) -> Result<()> {
     Ok(())
 }
 
-pub fn add(now: Surface) -> Result<()> {
+pub fn add(current: Surface) -> Result<()> {
     // Tests in several processes write to the same list.
     let directory = repository().join("tests/testdata/released");
     let lock = File::open(&directory)?;
     lock.lock()?;
     let mut all = released("")?;
-    for (subject, words) in now {
-        all.entry(subject).or_default().extend(words);
+    for (subject, items) in current {
+        all.entry(subject).or_default().extend(items);
     }
     let mut text = String::new();
-    for (subject, words) in all {
-        let words: Vec<_> = words.into_iter().collect();
-        match words.is_empty() {
+    for (subject, items) in all {
+        let items: Vec<_> = items.into_iter().collect();
+        match items.is_empty() {
             true => writeln!(text, "{subject}")?,
-            false => writeln!(text, "{subject}: {}", words.join(" "))?,
+            false => writeln!(text, "{subject}: {}", items.join(" "))?,
         }
     }
     // Readers take no lock, and must never see a partial file.

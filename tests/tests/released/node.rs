@@ -42,11 +42,11 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
         Ok(text.contains("raftpool_hasher_up").then_some(text))
     })
     .await?;
-    let announced =
+    let declared =
         exported.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
     let metric =
         |(name, kind): (&str, &str)| (format!("metric {name}"), BTreeSet::from([kind.to_owned()]));
-    let mut now: Surface = announced.map(metric).collect();
+    let mut current: Surface = declared.map(metric).collect();
     let sources = sources()?;
     let mut known = released("metric")?;
     if is_recording() {
@@ -61,33 +61,33 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
         let name = subject.trim_start_matches("metric ");
         let mut names = METRIC_PREFIXES.iter().filter_map(|prefix| name.strip_prefix(prefix));
         if names.any(|name| sources.contains(&format!("\"{name}\""))) {
-            now.entry(subject).or_insert(kind);
+            current.entry(subject).or_insert(kind);
         }
     }
-    Ok(now)
+    Ok(current)
 }
 
 /// Requests each released admin path with its method, and returns those that are served. A body
 /// without an author has no effect.
-async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
+async fn admin_paths(pool: &Pool) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
-    let ask = async |method: &str, path: &str| {
+    let is_served = async |method: &str, path: &str| {
         let path = path.replace("{address}", MINERS[0]).replace("{coin}", "monero");
         let url = format!("http://localhost{}", path.replace("{name}", "nobody"));
         let request = http.request(method.parse()?, url).json(&json!({}));
-        let answer = request.send().await?;
-        let is_allowed = answer.status() != StatusCode::METHOD_NOT_ALLOWED;
+        let response = request.send().await?;
+        let is_allowed = response.status() != StatusCode::METHOD_NOT_ALLOWED;
         // The ledger export is not JSON, which is not an error.
-        let answer: Value = serde_json::from_str(&answer.text().await?).unwrap_or_default();
-        anyhow::Ok(is_allowed && answer["code"] != "unknown_path")
+        let response: Value = serde_json::from_str(&response.text().await?).unwrap_or_default();
+        anyhow::Ok(is_allowed && response["code"] != "unknown_path")
     };
-    ensure!(!ask("GET", "/admin/v1/there-is-no-such-path").await?);
+    ensure!(!is_served("GET", "/admin/v1/there-is-no-such-path").await?);
     let mut served = Surface::new();
     for subject in released("admin")?.into_keys() {
         let (_, request) = subject.split_once(' ').context("a method")?;
         let (method, path) = request.split_once(' ').context("a path")?;
-        if ask(method, path).await? {
+        if is_served(method, path).await? {
             served.insert(subject, BTreeSet::new());
         }
     }
@@ -95,7 +95,7 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_has_every_metric_and_every_path_for_operators_that_was_released() -> Result<()> {
+async fn released_metrics_and_admin_paths_are_preserved() -> Result<()> {
     // Monero is added only after a daemon and a wallet have verified it.
     let directory = tempfile::tempdir()?;
     let path = |name: &str| directory.path().join(name);
@@ -128,5 +128,5 @@ stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
     })
     .await?;
     compare("metric", metrics(&pool).await?)?;
-    compare("admin", paths_for_operators(&pool).await?)
+    compare("admin", admin_paths(&pool).await?)
 }

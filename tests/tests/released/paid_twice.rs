@@ -10,7 +10,7 @@ use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, executable};
-use raftpool_tests::story::hashing_options;
+use raftpool_tests::scenario::hashing_options;
 use raftpool_tests::upgrade::Release;
 use tempfile::TempDir;
 
@@ -66,7 +66,8 @@ impl PaidTwice {
         ];
         let mut chain = Process::start("chain", &executable()?, &arguments, &[], &at("chain.log"))?;
         network.addresses = chain.addresses(&at("addresses.json"), DEADLINE).await?;
-        let config = configuration::alone(&options, &network.addresses, network.password_file());
+        let config =
+            configuration::standalone(&options, &network.addresses, network.password_file());
         let pool = Self { chain, network, directory };
         std::fs::write(pool.node()?.config_file(), config)?;
         Ok(pool)

@@ -19,13 +19,13 @@ use raftpool_proto::command::Command;
 use raftpool_proto::node::{NodeRequest, NodeResponse};
 use raftpool_store::{Entry, decode_entry, encode_entry};
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::configuration::{self, MemberSettings};
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, tail};
-use raftpool_tests::story::credited_by_worker;
+use raftpool_tests::scenario::credited_by_worker;
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use serde::{Deserialize, Serialize};
@@ -88,7 +88,7 @@ impl Exchange {
         Ok(DynamicMessage::decode(output, self.response.0.as_slice())?)
     }
 
-    /// Returns the encoded `NodeRequest` and `NodeResponse` of an `Ask` RPC.
+    /// Returns the encoded `NodeRequest` and `NodeResponse` of an `BaseFeeParams` RPC.
     fn node_messages(&self, schema: &Schema) -> Result<(Vec<u8>, Vec<u8>)> {
         let request = bytes(&self.call.decode(schema)?, "request")?;
         Ok((request, bytes(&self.decode_response(schema)?, "response")?))
@@ -252,7 +252,7 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
     }
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "current", "d=1").await?;
     miner.submit_fresh(1).await?;
-    miner.read_answers().await?;
+    miner.read_responses().await?;
     check_effects(replay).await?;
     check_sent_requests(&replay.peers)?;
     check_every_rpc_is_served(replay).await
@@ -304,8 +304,8 @@ async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
     })
     .await?;
     if known < COMMAND_VERSION {
-        let rejection = replay.node.refusal(&["cluster", "finalize"], &[])?;
-        holds(&rejection, &format!("command versions up to {known},"))?;
+        let rejection = replay.node.cli_error(&["cluster", "finalize"], &[])?;
+        ensure_contains(&rejection, &format!("command versions up to {known},"))?;
     }
     Ok(())
 }

@@ -7,12 +7,12 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
-use raftpool_tests::upgrade::{Release, tell_with};
+use raftpool_tests::upgrade::{Release, run_cli_with};
 use raftpool_tests::wait;
 
 use super::admin::{Exchange, Exchanges, check_fields, send};
@@ -29,22 +29,22 @@ const CHANGE: &str = "solo_fee_bps = 77";
 async fn start_current_node() -> Result<(Pool, String)> {
     let pool = Pool::start(PoolOptions::default()).await?;
     let config = fs::read_to_string(pool.config_file())?;
-    pool.node.apply(&NEWER.join("\n"))?;
+    pool.node.apply_settings(&NEWER.join("\n"))?;
     wait_until_healthy(&pool.node).await?;
     Ok((pool, config))
 }
 
 async fn wait_until_healthy(node: &NodeProcess) -> Result<()> {
     wait::until("the node is healthy", DEADLINE, || async {
-        node.tell(&["cluster", "status"], &[]).map(|_| Some(()))
+        node.run_cli(&["cluster", "status"], &[]).map(|_| Some(()))
     })
     .await
 }
 
 fn check_change_kept_newer_settings(pool: &Pool) -> Result<()> {
-    let shown = pool.node.tell(&["pool", "show"], &[])?;
-    holds(&shown, CHANGE)?;
-    NEWER.iter().try_for_each(|line| holds(&shown, line))
+    let shown = pool.node.run_cli(&["pool", "show"], &[])?;
+    ensure_contains(&shown, CHANGE)?;
+    NEWER.iter().try_for_each(|line| ensure_contains(&shown, line))
 }
 
 /// Runs the released CLI against a current node, and returns the exchanges.
@@ -76,7 +76,7 @@ pub(crate) async fn operate_current_node(release: Release, cli: &Path) -> Result
         ("payout status", payees),
         ("ledger verify", "every invariant holds"),
     ] {
-        holds(&tell_with(cli, command, &file)?, expected)?;
+        ensure_contains(&run_cli_with(cli, command, &file)?, expected)?;
     }
     check_change_kept_newer_settings(&pool)?;
     Ok(exchanges.take())
@@ -100,32 +100,32 @@ pub(crate) async fn operate_released_node(
 
 fn configure(directory: &Path, network: &SimulatedNetwork) -> Result<NodeProcess> {
     let options = PoolOptions::default();
-    let config = configuration::alone(&options, &network.addresses, network.password_file());
+    let config = configuration::standalone(&options, &network.addresses, network.password_file());
     let node = NodeProcess::new("released", directory, Vec::new())?;
     fs::write(node.config_file(), config)?;
     Ok(node)
 }
 
 fn run_current_cli(release: Release, node: &NodeProcess) -> Result<()> {
-    holds(&node.apply(CHANGE)?, "applied the settings")?;
+    ensure_contains(&node.apply_settings(CHANGE)?, "applied the settings")?;
     for (command, expected) in [
         (["pool", "show"], CHANGE),
         (["pool", "history"], "+ settings.solo_fee_bps = 77"),
         (["payout", "status"], "payees per payout"),
         (["ledger", "verify"], "every invariant holds"),
     ] {
-        holds(&node.tell(&command, &[])?, expected)?;
+        ensure_contains(&node.run_cli(&command, &[])?, expected)?;
     }
     let config = node.config_file().display().to_string();
     let status = run(&["cluster", "status", &config])?;
     ensure!(status.status.success(), "{status:?}");
-    let applied = node.apply(NEWER[2]);
+    let applied = node.apply_settings(NEWER[2]);
     if release != Release::First {
-        return holds(&applied?, "applied the settings");
+        return ensure_contains(&applied?, "applied the settings");
     }
     ensure!(applied.is_err());
-    let rejection = node.refusal(&["pool", "apply"], &["--yes"])?;
-    holds(&rejection, "does not support settings.incentives")
+    let rejection = node.cli_error(&["pool", "apply"], &["--yes"])?;
+    ensure_contains(&rejection, "does not support settings.incentives")
 }
 
 async fn fixture(

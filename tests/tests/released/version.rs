@@ -3,15 +3,15 @@
 use anyhow::{Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_that_is_founded_uses_the_newest_version_at_once() -> Result<()> {
+async fn new_cluster_starts_with_the_latest_command_version() -> Result<()> {
     let pool =
         ClusterPool::start(ClusterOptions { is_plain: true, ..ClusterOptions::default() }).await?;
     let status = pool.wait_healthy(HEALING_DEADLINE).await?.status;
     ensure!(status["finalized_version"] == json!(COMMAND_VERSION), "{status}");
-    let told = pool.member(3)?.process.tell(&["cluster", "finalize"], &[])?;
-    holds(&told, &format!("version {COMMAND_VERSION} is finalized"))
+    let output = pool.member(3)?.process.run_cli(&["cluster", "finalize"], &[])?;
+    ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))
 }

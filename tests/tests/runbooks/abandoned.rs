@@ -4,15 +4,15 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::story::{
-    Through, atomic, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    PoolView, atomic, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-use super::{alarm, check_paid_exactly, follow, hold_next_payout, start};
+use super::{alarm, check_paid_exactly, follow_runbook, hold_next_payout, start};
 use crate::released::paid_twice::PaidTwice;
 
 const ABANDON: &str = "If the payout is signed";
@@ -22,7 +22,7 @@ async fn a_payout_abandoned_while_pending_is_charged_when_it_executes() -> Resul
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;
     hold_next_payout((&pool).into()).await?;
-    follow(&pool, "PayoutStuck", ABANDON, &[]).await?;
+    follow_runbook(&pool, "PayoutStuck", ABANDON, &[]).await?;
     alarm(&pool, AlarmKind::NonceContested).await?;
     pool.control("stall_execution", json!({"on": false})).await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
@@ -42,7 +42,7 @@ impl PaidTwice {
     pub(crate) async fn pay_twice(&self, program: &Path) -> Result<()> {
         let (network, node) = (&self.network, &self.node()?.with_program(program.into()));
         node.start(&[]).await?;
-        pay_twice(Through { network, node }).await?;
+        pay_twice(PoolView { network, node }).await?;
         ensure!(node.stop().await, "the old node did not stop cleanly");
         Ok(())
     }
@@ -51,41 +51,41 @@ impl PaidTwice {
     pub(crate) async fn repair(&self) -> Result<()> {
         let (network, new, directory) = (&self.network, &self.node()?, &self.directory);
         new.start(&[]).await?;
-        let pool = Through { network, node: new };
+        let pool = PoolView { network, node: new };
         alarm(pool, AlarmKind::AbandonedExecuted).await?;
-        follow(pool, "ForeignSpend", "If the alarm is `abandoned_executed`", &[]).await?;
+        follow_runbook(pool, "ForeignSpend", "If the alarm is `abandoned_executed`", &[]).await?;
         let miner = format!("/api/v1/miners/{}", MINERS[0]);
         let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
         mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;
-        holds(&new.tell(&["miner", "show"], &[MINERS[0]])?, "debt  ")?;
+        ensure_contains(&new.run_cli(&["miner", "show"], &[MINERS[0]])?, "debt  ")?;
         let export = directory.path().join("export").display().to_string();
-        new.tell(&["ledger", "export"], &["--output", &export])?;
-        raftpool_tests::command::tell(&["ledger", "replay", &export])?;
+        new.run_cli(&["ledger", "export"], &["--output", &export])?;
+        raftpool_tests::command::run_cli(&["ledger", "replay", &export])?;
         find_block(pool).await?;
         find_block(pool).await?;
         check_paid_exactly(pool).await.map(drop)
     }
 }
 
-async fn pay_twice(pool: Through<'_>) -> Result<()> {
-    let Through { network, node } = pool;
+async fn pay_twice(pool: PoolView<'_>) -> Result<()> {
+    let PoolView { network, node } = pool;
     network.control("produce_blocks", json!({"count": 2})).await?;
     // Add funds beyond the miner's balance, so that the wallet can pay twice.
     let amount = super::send_coins(pool).await?;
     let deposit =
         ["--from", "deposits", "--to", "reserve", "--reason", "test", "--amount", &amount];
-    node.tell(&["pool", "move"], &deposit)?;
+    node.run_cli(&["pool", "move"], &deposit)?;
     find_block(pool).await?;
     hold_next_payout(pool).await?;
-    node.tell(&["payout", "pause"], &[])?;
-    node.tell(&["payout", "abandon"], &["--force"])?;
+    node.run_cli(&["payout", "pause"], &[])?;
+    node.run_cli(&["payout", "abandon"], &["--force"])?;
     network.control("stall_execution", json!({"on": false})).await?;
-    mine_until(pool, "it notices the execution", "/api/v1/pool", |answer| {
-        answer["payouts"]["paused_reason"].as_str()?.contains("after all").then_some(())
+    mine_until(pool, "it notices the execution", "/api/v1/pool", |response| {
+        response["payouts"]["paused_reason"].as_str()?.contains("after all").then_some(())
     })
     .await?;
-    node.tell(&["payout", "resume"], &[])?;
-    mine_until_quiet(pool).await?;
+    node.run_cli(&["payout", "resume"], &[])?;
+    mine_until_paid(pool).await?;
     let state = network.state().await?;
     let executed = state["executed"].as_array().context("executed")?;
     ensure!(executed.len() == 2, "0.2.0 did not pay twice");
@@ -93,7 +93,7 @@ async fn pay_twice(pool: Through<'_>) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_payout_that_cannot_be_signed_or_is_always_rejected_is_planned_anew() -> Result<()> {
+async fn unsignable_or_always_rejected_payout_is_replanned() -> Result<()> {
     let pool = start(hashing_options()).await?;
     for (endpoint, method, kind, case) in [
         ("wallet", "build_transaction", AlarmKind::BuildFailing, "If the payout is reserved"),
@@ -104,7 +104,7 @@ async fn a_payout_that_cannot_be_signed_or_is_always_rejected_is_planned_anew() 
         pool.control("fault", fault).await?;
         find_block(&pool).await?;
         alarm(&pool, kind).await?;
-        follow(&pool, "PayoutStuck", case, &[]).await?;
+        follow_runbook(&pool, "PayoutStuck", case, &[]).await?;
         pool.control("clear_faults", json!({})).await?;
         check_paid_exactly(&pool).await?;
     }
@@ -112,7 +112,7 @@ async fn a_payout_that_cannot_be_signed_or_is_always_rejected_is_planned_anew() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rising_base_fee_is_met_by_the_margin_or_by_a_dearer_variant() -> Result<()> {
+async fn rising_base_fee_is_covered_by_margin_or_higher_fee_variant() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let fill = async |blocks: u64, bytes: u64| {
         for _ in 0..blocks {
@@ -163,7 +163,7 @@ async fn a_payout_that_its_daemon_does_not_announce_is_paid_after_a_restart() ->
     wait::until("the alarm advises a restart", 2 * DEADLINE, || async {
         pool.control("produce_blocks", json!({"count": 1})).await?;
         let alarms = pool.api("/api/v1/pool").await?["node"]["payout_alarms"].to_string();
-        holds(&alarms, "restart the daemon").map(Some)
+        ensure_contains(&alarms, "restart the daemon").map(Some)
     })
     .await?;
     ensure!(pool.network_state().await?["executed"] == json!([]));
@@ -175,7 +175,7 @@ async fn a_payout_that_its_daemon_does_not_announce_is_paid_after_a_restart() ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_spend_by_hand_is_recorded_whether_or_not_it_takes_the_nonce_of_a_payout() -> Result<()> {
+async fn manual_spend_is_recorded_with_or_without_a_nonce_conflict() -> Result<()> {
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
@@ -191,7 +191,7 @@ async fn a_spend_by_hand_is_recorded_whether_or_not_it_takes_the_nonce_of_a_payo
             find_block(&pool).await?;
         }
         alarm(&pool, kind).await?;
-        follow(&pool, "ForeignSpend", "If the transaction is your own", &[]).await?;
+        follow_runbook(&pool, "ForeignSpend", "If the transaction is your own", &[]).await?;
         check_paid_exactly(&pool).await?;
     }
     Ok(())

@@ -2,30 +2,30 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::story::{Through, atomic, find_block, hashing_options, mine_until};
+use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until};
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{alarm, check_paid_exactly, follow, start};
+use super::{alarm, check_paid_exactly, follow_runbook, start};
 
 /// Mines a block that pays the pool but is not in its ledger. Returns its hash once it is reported.
-pub(super) async fn mine_stray(pool: Through<'_>) -> Result<String> {
+pub(super) async fn mine_stray(pool: PoolView<'_>) -> Result<String> {
     let own = json!({"count": 1, "miner": pool.network.addresses.pool_address});
     let mined = pool.network.control("produce_blocks", own).await?;
     let hash = mined["hashes"][0].as_str().context("hash")?;
     // The alarm could still be for an earlier block, so check the list too.
     wait::until("the block is listed", DEADLINE, || async {
         alarm(pool, AlarmKind::StrayBlocks).await?;
-        let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
+        let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
         Ok(listed.to_string().contains(hash).then(|| hash.to_owned()))
     })
     .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stray_block_is_distributed_as_its_preview_says() -> Result<()> {
+async fn stray_block_is_distributed_as_previewed() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let (node, miner) = (&pool.node, format!("/api/v1/miners/{}", MINERS[0]));
     find_block(&pool).await?;
@@ -35,30 +35,35 @@ async fn a_stray_block_is_distributed_as_its_preview_says() -> Result<()> {
 
     let hash = mine_stray((&pool).into()).await?;
     let deposit = ["--from", "deposits", "--to", "reserve", "--amount", "1", "--reason", "stray"];
-    holds(&node.refusal(&["pool", "move"], &deposit)?, "only 0 XEL more")?;
-    let printed = follow(&pool, "StrayBlocks", "If the pool's miners", &[("HASH", &hash)]).await?;
+    ensure_contains(&node.cli_error(&["pool", "move"], &deposit)?, "only 0 XEL more")?;
+    let printed =
+        follow_runbook(&pool, "StrayBlocks", "If the pool's miners", &[("HASH", &hash)]).await?;
     check_paid_exactly(&pool).await?;
     let credited = earned().await? - before;
-    holds(&printed, &format!("0.{credited:08} XEL to {}", MINERS[0]))?;
+    ensure_contains(&printed, &format!("0.{credited:08} XEL to {}", MINERS[0]))?;
     let block = pool.api(&format!("/api/v1/blocks/{hash}")).await?;
     ensure!(
         block["miner"].is_null() && atomic(&block["miners_atomic"]) == Some(credited),
         "{block}"
     );
-    let again = node.refusal(&["block", "distribute"], &[&hash, "--apply", "--reason", "again"])?;
-    holds(&again, "no stray block")
+    let again =
+        node.cli_error(&["block", "distribute"], &[&hash, "--apply", "--reason", "again"])?;
+    ensure_contains(&again, "no stray block")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stray_block_that_was_recorded_as_a_deposit_is_not_distributed_as_well() -> Result<()> {
+async fn stray_block_recorded_as_a_deposit_cannot_be_distributed() -> Result<()> {
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;
     let amount = super::send_coins((&pool).into()).await?;
-    follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
-    let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
+    follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
     let hash = listed["blocks"][0]["hash"].as_str().context("hash")?;
     let apply = [hash, "--apply", "--reason", "twice"];
-    holds(&pool.node.refusal(&["block", "distribute"], &apply)?, "the wallet holds only")?;
+    ensure_contains(
+        &pool.node.cli_error(&["block", "distribute"], &apply)?,
+        "the wallet holds only",
+    )?;
     check_paid_exactly(&pool).await.map(drop)
 }
 
@@ -67,7 +72,7 @@ async fn a_stray_block_that_was_recorded_as_a_deposit_is_not_distributed_as_well
 async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let hash = find_block(&pool).await?;
-    follow(&pool, "StrayBlocks", "If a block pays another", &[("HASH", &hash)]).await?;
+    follow_runbook(&pool, "StrayBlocks", "If a block pays another", &[("HASH", &hash)]).await?;
     let block = format!("/api/v1/blocks/{hash}");
     ensure!(pool.api(&block).await?["status"] == json!("orphaned"));
     mine_until(&pool, "it is settled", &block, |block| {
@@ -75,11 +80,11 @@ async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     })
     .await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
-    holds(&pool.node.tell(&["pool", "history"], &[])?, "block discarded")
+    ensure_contains(&pool.node.run_cli(&["pool", "history"], &[])?, "block discarded")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator() -> Result<()> {
+async fn operator_confirms_a_high_reward_reported_by_one_daemon() -> Result<()> {
     let pool = start(hashing_options()).await?;
     // The contract's caller must first mine enough to pay for gas.
     pool.control("produce_blocks", json!({"count": 200})).await?;
@@ -89,11 +94,11 @@ async fn a_block_with_fees_that_one_daemon_claims_is_confirmed_by_the_operator()
         find_block(&pool).await?;
     }
     // Take the block hash and the amount from the alarm, as an operator would.
-    let told = alarm(&pool, AlarmKind::ImplausibleReward).await?;
-    let hash = told.split(' ').find(|word| word.len() == 64);
-    let amount = told.split("a reward of ").nth(1).and_then(|rest| rest.split_once(" XEL"));
+    let message = alarm(&pool, AlarmKind::ImplausibleReward).await?;
+    let hash = message.split(' ').find(|word| word.len() == 64);
+    let amount = message.split("a reward of ").nth(1).and_then(|rest| rest.split_once(" XEL"));
     let amount = format!("{} XEL", amount.context("amount")?.0);
     let values = [("HASH", hash.context("hash")?), ("AMOUNT", &amount)];
-    follow(&pool, "DaemonsDisagree", "If only one daemon", &values).await?;
+    follow_runbook(&pool, "DaemonsDisagree", "If only one daemon", &values).await?;
     check_paid_exactly(&pool).await.map(drop)
 }

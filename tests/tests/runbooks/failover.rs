@@ -4,9 +4,9 @@ use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
-use raftpool_tests::story::{Through, find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::scenario::{PoolView, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::json;
 
@@ -27,11 +27,11 @@ async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Re
     std::fs::write(node.config_file(), lines.collect::<String>())?;
     node.start(&[]).await?;
     wait::until("it serves", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await?;
-    pool.insist(&["transfer"], &[&node_id.to_string()]).await
+    pool.retry_command(&["transfer"], &[&node_id.to_string()]).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
+async fn payouts_continue_without_the_leaders_wallet_or_daemon() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..hashing_options() },
         is_plain: true,
@@ -39,36 +39,36 @@ async fn payouts_go_on_without_the_leaders_wallet_or_daemon() -> Result<()> {
     })
     .await?;
     let (network, third) = (&pool.network, pool.member(3)?);
-    let through = Through { network, node: &third.process };
-    let pays = async |without: &str| {
-        let began = Instant::now();
+    let through = PoolView { network, node: &third.process };
+    let mine_and_pay = async |without: &str| {
+        let started = Instant::now();
         find_block(through).await?;
-        mine_until_quiet(through).await?;
-        println!("without {without}: found, settled and paid in {:?}", began.elapsed());
+        mine_until_paid(through).await?;
+        println!("without {without}: found, settled and paid in {:?}", started.elapsed());
         anyhow::Ok(())
     };
     network.control("produce_blocks", json!({"count": 2})).await?;
     // Only node 3 keeps this backend, so that an election between the others changes nothing.
     for backend in ["wallet", "daemon"] {
-        pool.insist(&["transfer"], &["1"]).await?;
+        pool.retry_command(&["transfer"], &["1"]).await?;
         for on in [false, true] {
             for index in [0, 1] {
                 network.control(backend, json!({backend: index, "on": on})).await?;
             }
             if !on {
-                pays(backend).await?;
+                mine_and_pay(backend).await?;
             }
         }
     }
     lead_without(&pool, 1, &["[wallet]"]).await?;
-    pays("a configured wallet").await?;
-    holds(&third.process.log(), "signing a payout for the leader")?;
+    mine_and_pay("a configured wallet").await?;
+    ensure_contains(&third.process.log(), "signing a payout for the leader")?;
     ensure!(check_paid_exactly(through).await? == 3);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result<()> {
+async fn leader_without_a_wallet_probes_payees_through_a_peer() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..hashing_options() },
         is_plain: true,
@@ -78,7 +78,7 @@ async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result
     })
     .await?;
     let (network, node) = (&pool.network, &pool.member(1)?.process);
-    let through = Through { network, node };
+    let through = PoolView { network, node };
     network.control("produce_blocks", json!({"count": 2})).await?;
     lead_without(&pool, 1, &["[wallet]"]).await?;
     let fault = json!({"endpoint": "wallet", "method": "build_transaction",
@@ -87,9 +87,9 @@ async fn a_leader_without_a_wallet_probes_the_payees_through_a_peers() -> Result
     find_block(through).await?;
     ensure!(check_paid_exactly(through).await? == 1);
     let log = node.log();
-    holds(&log, "the connection to the wallet of node")?;
+    ensure_contains(&log, "the connection to the wallet of node")?;
     let search = log.lines().find(|line| line.contains("probed the payees"));
-    holds(search.unwrap_or_default(), "Nothing")
+    ensure_contains(search.unwrap_or_default(), "Nothing")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -103,7 +103,7 @@ async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -
     })
     .await?;
     let node = &pool.member(2)?.process;
-    node.tell(&["account", "create"], &["boss", "--role", "owner"])?;
+    node.run_cli(&["account", "create"], &["boss", "--role", "owner"])?;
     lead_without(&pool, 2, &["[accounts]", "[panel]"]).await?;
     wait::until("it has handed over", DEADLINE, || async {
         let has_moved = node.log().contains("leadership moved to a node with the accounts key");

@@ -1,9 +1,9 @@
 //! The pool's fees are paid to their recipients on chain.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
-use raftpool_tests::story::{atomic, find_block, hashing_options, mine_until, mine_until_quiet};
+use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until, mine_until_paid};
 
 use super::{check_paid_exactly, start};
 
@@ -11,10 +11,10 @@ use super::{check_paid_exactly, start};
 const RECIPIENT: &str = MINERS[1];
 
 /// Starts a pool and collects fees above the payout threshold. Also returns their amount.
-async fn with_fees() -> Result<(Pool, u128)> {
+async fn start_with_fees() -> Result<(Pool, u128)> {
     let pool = start(PoolOptions { pplns_fee_bps: 5_000, ..hashing_options() }).await?;
     find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let response = pool.api("/api/v1/pool").await?;
     let fees = atomic(&response["accounts"]["pool_fees_atomic"]).context("fees")?;
     Ok((pool, fees))
@@ -29,28 +29,28 @@ async fn check_received(pool: &Pool, fees: u128) -> Result<()> {
     ensure!(check_paid_exactly(pool).await? == 2);
     let path = format!("/api/v1/miners/{RECIPIENT}/statement");
     let statement = pool.api(&path).await?.to_string();
-    holds(&statement, "fees_paid")?;
-    holds(&statement, &format!("\"{fees}\""))?;
-    holds(&statement, "payout_confirmed")?;
+    ensure_contains(&statement, "fees_paid")?;
+    ensure_contains(&statement, &format!("\"{fees}\""))?;
+    ensure_contains(&statement, "payout_confirmed")?;
     let file = pool.directory().join("ledger.jsonl").display().to_string();
-    let export = pool.node.tell(&["ledger", "export"], &["--format=json"])?;
+    let export = pool.node.run_cli(&["ledger", "export"], &["--format=json"])?;
     std::fs::write(&file, export)?;
-    holds(&tell(&["ledger", "replay", &file])?, "every balance is")
+    ensure_contains(&run_cli(&["ledger", "replay", &file])?, "every balance is")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fee_recipient_is_paid_on_the_chain_without_an_operator() -> Result<()> {
-    let (pool, fees) = with_fees().await?;
+    let (pool, fees) = start_with_fees().await?;
     let setting = format!("fee_recipients_bps = {{ \"{RECIPIENT}\" = 10000 }}");
-    holds(&pool.node.apply(&setting)?, "warning: the new fee recipients")?;
+    ensure_contains(&pool.node.apply_settings(&setting)?, "warning: the new fee recipients")?;
     check_received(&pool, fees).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn withdrawn_fees_are_paid_on_the_chain_once() -> Result<()> {
-    let (pool, fees) = with_fees().await?;
+    let (pool, fees) = start_with_fees().await?;
     let (command, options) = (["pool", "withdraw-fees"], [RECIPIENT, "--reason", "profit"]);
-    holds(&pool.node.tell(&command, &options)?, "of fees credited")?;
-    holds(&pool.node.refusal(&command, &options)?, "none are available")?;
+    ensure_contains(&pool.node.run_cli(&command, &options)?, "of fees credited")?;
+    ensure_contains(&pool.node.cli_error(&command, &options)?, "none are available")?;
     check_received(&pool, fees).await
 }

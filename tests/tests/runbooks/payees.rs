@@ -2,8 +2,8 @@
 
 use anyhow::{Result, ensure};
 use raftpool_chain::{Address, Network};
-use raftpool_tests::command::holds;
-use raftpool_tests::story::{find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::command::ensure_contains;
+use raftpool_tests::scenario::{find_block, hashing_options, mine_until_paid};
 
 use super::{check_paid_exactly, start};
 
@@ -15,7 +15,7 @@ const WIDE: &str =
 async fn no_command_credits_an_address_that_the_pool_cannot_pay() -> Result<()> {
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let plain = Address::parse(&pool.network.addresses.pool_address, Network::Devnet)?;
     let own = Address::with_data(*plain.public_key(), vec![0, 2, 7], Network::Devnet)?;
     let (node, file) = (&pool.node, pool.directory().join("balances.csv"));
@@ -29,7 +29,7 @@ async fn no_command_credits_an_address_that_the_pool_cannot_pay() -> Result<()> 
         ];
         for (command, options) in commands {
             let options = [options, &["--reason", "test"]].concat();
-            holds(&node.refusal(command, &options)?, reason)?;
+            ensure_contains(&node.cli_error(command, &options)?, reason)?;
         }
     }
     ensure!(check_paid_exactly(&pool).await? == 1);

@@ -5,11 +5,12 @@ use raftpool_chain::{Address, Network};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, Pool};
-use raftpool_tests::story::{Through, atomic, find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
 use serde_json::json;
 
 use super::{
-    alarm, check_paid_exactly, follow, mine_block, read, run_all, send_coins, start, wallet_atomic,
+    alarm, check_paid_exactly, follow_runbook, mine_block, read, run_all, send_coins, start,
+    wallet_atomic,
 };
 
 /// Returns three addresses of one exchange: plain, with a 32-bit deposit ID, and with a long memo.
@@ -29,7 +30,7 @@ async fn mine_with(pool: &Pool, addresses: &[String], password: &str) -> Result<
     for address in addresses {
         let mut miner = ScriptedMiner::connect(pool.stratum(), address, "rig", password).await?;
         mine_block(pool, &mut miner).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     }
     Ok(())
 }
@@ -48,8 +49,7 @@ async fn paid_to(pool: &Pool, addresses: &[String]) -> Result<Vec<u128>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_their_own() -> Result<()>
-{
+async fn integrated_addresses_keep_their_data_and_separate_balances() -> Result<()> {
     let pool = start(hashing_options()).await?;
     mine(&pool, "x").await?;
     // The audit compares the ledger with the on-chain payments for each combination of key and
@@ -65,11 +65,11 @@ async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_thei
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> Result<()> {
+async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result<()> {
     let mut pool = start_with_backups().await?;
-    pool.node.apply("schemes = [\"pplns\", \"pps\"]")?;
+    pool.node.apply_settings("schemes = [\"pplns\", \"pps\"]")?;
     let amount = send_coins((&pool).into()).await?;
-    follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
     mine(&pool, "scheme=pps").await?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
@@ -77,11 +77,11 @@ async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> 
 
     mine(&pool, "scheme=pps").await?;
     let pplns_block = find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let paid = paid_to_each(&pool).await?;
     lose_and_restore(&mut pool, &backup).await?;
 
-    let through = Through::from(&pool);
+    let through = PoolView::from(&pool);
     follow_step(through, "payout reconcile", &[]).await?;
     ensure!(paid_to_each(&pool).await? == paid, "the payouts were charged to other addresses");
     let reserve = pool.api("/api/v1/reserve").await?;
@@ -107,7 +107,7 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let backup = back_up(&mut pool).await?;
     let kept = pool.api("/api/v1/pool").await?["totals"]["payouts"].as_u64();
     mine_with(&pool, &addresses, "x").await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let paid = paid_to(&pool, &addresses).await?;
     let mut options = Vec::from(["--apply", "--reason", "lost"].map(String::from));
     for address in &addresses[..2] {
@@ -125,7 +125,7 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let (command, options) =
         (["payout", "reconcile"], Vec::from_iter(options.iter().map(|it| &**it)));
     let preview = ["raftpool payout reconcile CONFIG"].into_iter();
-    let preview = run_all(Through::from(&pool), preview, &[]).await?;
+    let preview = run_all(PoolView::from(&pool), preview, &[]).await?;
     for expected in [
         format!("candidate: {}", addresses[0]),
         format!("candidate: {}", addresses[1]),
@@ -133,9 +133,9 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     ] {
         ensure!(preview.contains(&expected), "{preview}");
     }
-    let rejection = pool.node.refusal(&command, &options[..3])?;
+    let rejection = pool.node.cli_error(&command, &options[..3])?;
     ensure!(rejection.contains("cannot be identified"), "{rejection}");
-    pool.node.tell(&command, &options)?;
+    pool.node.run_cli(&command, &options)?;
     ensure!(paid_to(&pool, &addresses).await? == paid);
     Ok(())
 }
@@ -153,8 +153,8 @@ async fn start_with_backups() -> Result<Pool> {
 
 async fn back_up(pool: &mut Pool) -> Result<String> {
     pool.stop_node().await;
-    pool.node.tell(&["backup", "create"], &[])?;
-    let listed = pool.node.tell(&["backup", "list"], &[])?;
+    pool.node.run_cli(&["backup", "create"], &[])?;
+    let listed = pool.node.run_cli(&["backup", "list"], &[])?;
     let newest = listed.lines().rfind(|line| line.contains(": complete, "));
     let backup = newest.and_then(|line| line.split(':').next()).context("a backup")?.to_owned();
     pool.start_node(&[]).await?;
@@ -168,15 +168,15 @@ async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     let text = std::fs::read_to_string(pool.config_file())?;
     let text = text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"");
     std::fs::write(pool.config_file(), text)?;
-    let printed = pool.node.tell(&["backup", "restore"], &[backup])?;
+    let printed = pool.node.run_cli(&["backup", "restore"], &[backup])?;
     pool.start_node(&[]).await?;
     Ok(printed)
 }
 
-async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<()> {
+async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result<()> {
     while !alarm(pool, AlarmKind::StrayBlocks).await?.contains("4 blocks") {}
     let payouts = pool.node.api("/api/v1/pool").await?["totals"]["payouts"].clone();
-    let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
+    let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
     let blocks = listed["blocks"].as_array().context("blocks")?.iter();
     for block in blocks.filter(|block| block["acknowledged_by"].is_null()) {
         let hash = block["hash"].as_str().context("hash")?;
@@ -185,18 +185,18 @@ async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<
             ensure!(printed.contains("was paid before the restore"), "{printed}");
         } else {
             let to_reserve = [hash, "--scheme", "pps", "--apply", "--reason", "lost"];
-            pool.node.tell(&["block", "distribute"], &to_reserve)?;
+            pool.node.run_cli(&["block", "distribute"], &to_reserve)?;
         }
     }
     follow_step(pool, "payout resume", &[]).await?;
-    mine_until_quiet(pool).await?;
+    mine_until_paid(pool).await?;
     let now = &pool.node.api("/api/v1/pool").await?["totals"]["payouts"];
     ensure!(*now == payouts, "a lost block was paid twice");
     Ok(())
 }
 
 /// Runs the code block of the restore runbook that contains `command`.
-async fn follow_step(pool: Through<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
+async fn follow_step(pool: PoolView<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
     let text = read("ops/runbooks/recovery/RestoreFromBackup.md")?;
     let mut blocks = text.split("```").skip(1).step_by(2);
     let block = blocks.find(|block| block.contains(command));

@@ -5,28 +5,27 @@ use std::sync::Arc;
 use anyhow::{Context, Result, ensure};
 use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, Fault, SECRET};
-use raftpool_tests::account::Visitor;
-use raftpool_tests::command::holds;
+use raftpool_tests::account::TestBrowser;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{DEADLINE, Pool};
-use raftpool_tests::story::{atomic, hashing_options, mine_until};
+use raftpool_tests::scenario::{atomic, hashing_options, mine_until};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
-use super::{check_paid_exactly, follow, start};
-use crate::accounts::scene::{api, options};
+use super::{check_paid_exactly, follow_runbook, start};
+use crate::accounts::fixture::{api, options};
 
 const RUNBOOK: &str = "SaleUnresolved";
 const EMAIL: &str = "seller@example.org";
 /// Every sale is 1 USD, so that one block reward covers several.
-const TERMS: &str = "gateway = { providers = [\"paypal\"], min_minor = 100, first_max_minor = 100, \
+const GATEWAY_SETTINGS: &str = "gateway = { providers = [\"paypal\"], min_minor = 100, first_max_minor = 100, \
                      max_minor = 100, approval_above_minor = 100 }";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_mistake()
--> Result<()> {
+async fn runbook_resolves_unknown_sales_and_corrects_a_mistake() -> Result<()> {
     let paypal = Fake::paypal(Arc::new(SystemClock)).await?;
     // The first sale is paid, and the second is not. A rejected retry reveals neither outcome.
     for fault in [Fault::HangAfter, Fault::Invalid, Fault::Hold, Fault::Invalid] {
@@ -40,25 +39,25 @@ async fn the_runbook_resolves_a_paid_and_an_unpaid_unknown_sale_and_corrects_a_m
     let keys = || Vec::from_iter(paypal.payments().into_iter().map(|it| it.key));
     ensure!(keys() == [paid_key.as_str()], "{:?}", keys());
     let values = [("SALE", "1"), ("ID", "TRANSACTION0")];
-    follow(&pool, RUNBOOK, "If the recipient has the money", &values).await?;
-    let sale_atomic = account(&pool, "sold").await?;
+    follow_runbook(&pool, RUNBOOK, "If the recipient has the money", &values).await?;
+    let sale_atomic = account_balance(&pool, "sold").await?;
     ensure!(sale_atomic > 0);
 
     lose_outcome(&mut pool, &paypal, 2).await?;
     let values = [("SALE", "2"), ("ID", "mistake"), ("STATUS", "returned")];
-    follow(&pool, RUNBOOK, "If there is no payment", &values).await?;
-    holds(&follow(&pool, RUNBOOK, "## Check", &[]).await?, "no open sales")?;
-    ensure!(account(&pool, "sold").await? == sale_atomic);
+    follow_runbook(&pool, RUNBOOK, "If there is no payment", &values).await?;
+    ensure_contains(&follow_runbook(&pool, RUNBOOK, "## Check", &[]).await?, "no open sales")?;
+    ensure!(account_balance(&pool, "sold").await? == sale_atomic);
 
     // A third sale would otherwise start as soon as the second counts as paid.
-    pool.node.tell(&["gateway", "pause"], &["paypal"])?;
-    follow(&pool, RUNBOOK, "returned or reversed by mistake", &values).await?;
-    ensure!(account(&pool, "sold").await? == 2 * sale_atomic);
-    follow(&pool, RUNBOOK, "recorded as paid by mistake", &values).await?;
-    ensure!(account(&pool, "sold").await? == sale_atomic);
+    pool.node.run_cli(&["gateway", "pause"], &["paypal"])?;
+    follow_runbook(&pool, RUNBOOK, "returned or reversed by mistake", &values).await?;
+    ensure!(account_balance(&pool, "sold").await? == 2 * sale_atomic);
+    follow_runbook(&pool, RUNBOOK, "recorded as paid by mistake", &values).await?;
+    ensure!(account_balance(&pool, "sold").await? == sale_atomic);
 
     // The miner sees the pause, and switches to on-chain payment for the remaining balance.
-    let mut seller = seller.at(api(&pool.node)?);
+    let mut seller = seller.with_node(api(&pool.node)?);
     let methods = seller.get("/payout-methods").await?.expect(200)?;
     ensure!(methods["items"][0]["obstacle"] == "paused", "{methods}");
     let method = format!("/addresses/{address}/payout-method");
@@ -75,7 +74,7 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     let (pool, _secret) = start_with(&paypal).await?;
     let (mut seller, address) = choose_paypal(&pool).await?;
     earn(&pool, &address).await?;
-    let status = || pool.node.tell_json(&["gateway", "status"], &[]);
+    let status = || pool.node.run_cli_json(&["gateway", "status"], &[]);
     wait::until("three payments have come back", DEADLINE, || async {
         Ok(status()?["refunded_sales"].get(2).map(drop))
     })
@@ -88,28 +87,28 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     })
     .await?;
     ensure!(before["gateways"][0]["paused_reason"].is_null(), "{before}");
-    let bought_atomic = account(&pool, "bought").await?;
-    ensure!(bought_atomic == account(&pool, "sold").await?);
+    let bought_atomic = account_balance(&pool, "bought").await?;
+    ensure!(bought_atomic == account_balance(&pool, "sold").await?);
     let amount = before["refunded_sales"][0]["net"].as_str().context("net")?;
-    let shown = follow(&pool, RUNBOOK, "## Check", &[]).await?;
-    holds(&shown, &format!("sale 3: {amount} USD came back"))?;
+    let shown = follow_runbook(&pool, RUNBOOK, "## Check", &[]).await?;
+    ensure_contains(&shown, &format!("sale 3: {amount} USD came back"))?;
 
-    pool.node.tell(&["price", "set"], &["110", "--for", "1h"])?;
+    pool.node.run_cli(&["price", "set"], &["110", "--for", "1h"])?;
     let credit_atomic = amount.replace('.', "").parse::<u128>()? * 1_000_000 / 110;
     let values = |sale| [("SALE", sale), ("AMOUNT", amount), ("ACCOUNT", "reserve")];
-    follow(&pool, RUNBOOK, "If a refund is in the pool's", &values("1")).await?;
-    follow(&pool, RUNBOOK, "If the miner is owed nothing", &values("2")).await?;
-    let left_atomic = account(&pool, "bought").await?;
+    follow_runbook(&pool, RUNBOOK, "If a refund is in the pool's", &values("1")).await?;
+    follow_runbook(&pool, RUNBOOK, "If the miner is owed nothing", &values("2")).await?;
+    let left_atomic = account_balance(&pool, "bought").await?;
     ensure!(left_atomic == bought_atomic - credit_atomic);
 
     let left = left_atomic.to_string();
     let movement = ["--from", "bought", "--to", "reserve", "--amount", &left, "--reason", "test"];
-    pool.node.tell(&["pool", "move"], &movement)?;
-    let reserve_atomic = account(&pool, "reserve").await?;
+    pool.node.run_cli(&["pool", "move"], &movement)?;
+    let reserve_atomic = account_balance(&pool, "reserve").await?;
     let uncovered = ["3", "--amount", amount, "--reason", "test"];
-    ensure!(pool.node.tell(&["gateway", "settle"], &uncovered).is_err());
-    follow(&pool, RUNBOOK, "If `bought` does not cover", &values("3")).await?;
-    ensure!(account(&pool, "reserve").await? == reserve_atomic - credit_atomic);
+    ensure!(pool.node.run_cli(&["gateway", "settle"], &uncovered).is_err());
+    follow_runbook(&pool, RUNBOOK, "If `bought` does not cover", &values("3")).await?;
+    ensure!(account_balance(&pool, "reserve").await? == reserve_atomic - credit_atomic);
     ensure!(status()?["refunded_sales"] == json!([]));
     ensure!(check_paid_exactly(&pool).await? > 0);
     Ok(())
@@ -129,13 +128,13 @@ async fn start_with(paypal: &Fake) -> Result<(Pool, NamedTempFile)> {
 }
 
 /// Enables PayPal, and returns the session and address of a miner who is paid through it.
-async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
+async fn choose_paypal(pool: &Pool) -> Result<(TestBrowser, String)> {
     let node = &pool.node;
-    node.apply(TERMS)?;
-    node.tell(&["price", "set"], &["100", "--for", "1h"])?;
+    node.apply_settings(GATEWAY_SETTINGS)?;
+    node.run_cli(&["price", "set"], &["100", "--for", "1h"])?;
     let owner = Owner::with_work(pool.stratum(), 1).await?;
     let address = owner.address.clone();
-    let mut seller = Visitor::register(api(node)?, "seller").await?;
+    let mut seller = TestBrowser::register(api(node)?, "seller").await?;
     let request = json!({"name": "seller", "purpose": "own", "address": address});
     let challenge = seller.send("POST", "/challenge", request).await?.expect(200)?;
     let text = challenge["text"].as_str().context("text")?;
@@ -148,7 +147,7 @@ async fn choose_paypal(pool: &Pool) -> Result<(Visitor, String)> {
     }
     owner.sign_destination(&mut seller).await?;
     let confirmation = [address.as_str(), "--account", EMAIL, "--reason", "test"];
-    node.tell(&["gateway", "confirm-destination"], &confirmation)?;
+    node.run_cli(&["gateway", "confirm-destination"], &confirmation)?;
     Ok((seller, address))
 }
 
@@ -172,8 +171,8 @@ async fn earn(pool: &Pool, address: &str) -> Result<()> {
         Ok(pool.network.has_block(hash).await?.then_some(()))
     })
     .await?;
-    mine_until(pool, "the block is settled", "/api/v1/pool", |answer| {
-        (answer["totals"]["blocks_maturing"] == 0).then_some(())
+    mine_until(pool, "the block is settled", "/api/v1/pool", |response| {
+        (response["totals"]["blocks_maturing"] == 0).then_some(())
     })
     .await
 }
@@ -187,20 +186,20 @@ async fn lose_outcome(pool: &mut Pool, paypal: &Fake, id: u64) -> Result<String>
     pool.start_node(&[]).await?;
     let pool = &*pool;
     let key = wait::until("the sale is unknown", DEADLINE, || async {
-        let status = pool.node.tell_json(&["gateway", "status"], &[])?;
+        let status = pool.node.run_cli_json(&["gateway", "status"], &[])?;
         let sale = &status["open_sales"][0];
         ensure!(sale["id"] == id && sale["status"] == "unknown", "{status}");
         Ok(sale["key"].as_str().map(str::to_owned))
     })
     .await?;
-    let shown = follow(pool, RUNBOOK, "## Check", &[]).await?;
-    holds(&shown, "unknown")?;
-    holds(&shown, &key)?;
-    holds(&shown, &format!("sale {id}: request rejected"))?;
+    let shown = follow_runbook(pool, RUNBOOK, "## Check", &[]).await?;
+    ensure_contains(&shown, "unknown")?;
+    ensure_contains(&shown, &key)?;
+    ensure_contains(&shown, &format!("sale {id}: request rejected"))?;
     Ok(key)
 }
 
-async fn account(pool: &Pool, name: &str) -> Result<u128> {
+async fn account_balance(pool: &Pool, name: &str) -> Result<u128> {
     let response = pool.api("/api/v1/pool").await?;
     atomic(&response["accounts"][format!("{name}_atomic")]).with_context(|| name.to_owned())
 }

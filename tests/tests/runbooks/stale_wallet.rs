@@ -1,9 +1,9 @@
 //! A wallet whose balance still reflects an orphaned branch.
 
 use anyhow::Result;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::DEADLINE;
-use raftpool_tests::story::{find_block, hashing_options};
+use raftpool_tests::scenario::{find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::json;
 
@@ -21,12 +21,12 @@ async fn the_reward_of_an_orphaned_block_is_not_accepted_as_a_deposit() -> Resul
     .await?;
     let deposit = ["--from", "deposits", "--to", "bonus", "--amount", "1000", "--reason", "gift"];
     let rejected = wait::until("the wallet has rescanned", DEADLINE, || async {
-        let rejected = pool.node.refusal(&["pool", "move"], &deposit);
+        let rejected = pool.node.cli_error(&["pool", "move"], &deposit);
         let is_rescanning = matches!(&rejected, Ok(text) if text.contains("rescanning"));
         Ok((!is_rescanning).then_some(rejected))
     })
     .await??;
-    holds(&rejected, "the wallet holds only 0 XEL more")?;
+    ensure_contains(&rejected, "the wallet holds only 0 XEL more")?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await.map(drop)
 }

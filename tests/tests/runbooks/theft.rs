@@ -6,18 +6,18 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::{holds, run, tell};
+use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{
-    Through, atomic, find_block, hashing_options, mine_until, mine_until_quiet,
+use raftpool_tests::scenario::{
+    PoolView, atomic, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{alarm, follow, hold_next_payout, run_all, send_coins, wallet_atomic};
+use super::{alarm, follow_runbook, hold_next_payout, run_all, send_coins, wallet_atomic};
 
 const RUNBOOK: &str = "ForeignSpend";
 const SECURE: &str = "If the seed is stolen";
@@ -41,35 +41,35 @@ async fn after_a_theft_the_miner_is_paid_from_the_new_wallet_exactly_once() -> R
         ..ClusterOptions::default()
     })
     .await?;
-    let done = recover(&pool, &chain_file).await;
-    if done.is_err() {
+    let result = recover(&pool, &chain_file).await;
+    if result.is_err() {
         pool.keep_files();
     }
-    done
+    result
 }
 
 async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
     let first = pool.member(1)?;
     let (node, network) = (&first.process, &pool.network);
-    let old = Through { network, node };
-    pool.insist(&["transfer"], &["1"]).await?;
+    let old = PoolView { network, node };
+    pool.retry_command(&["transfer"], &["1"]).await?;
     steal(old, chain_file).await?;
-    follow(old, RUNBOOK, SECURE, &[]).await?;
+    follow_runbook(old, RUNBOOK, SECURE, &[]).await?;
     // This block pays the old wallet, and is still maturing at the move.
     find_block(old).await?;
-    let created = node.tell(&["backup", "create"], &[])?;
+    let created = node.run_cli(&["backup", "create"], &[])?;
     let (name, _) = created.split_once(": ").context("the backup's name")?;
     let backup = first.directory().join("backups").join(name);
 
     let network = &with_new_wallet(network, chain_file, "final").await?;
-    let new = Through { network, node };
-    switch(node, &pool.network, network)?;
+    let new = PoolView { network, node };
+    switch_network(node, &pool.network, network)?;
     check_doctor_reports_the_address(node)?;
-    follow(new, RUNBOOK, MOVE, &[]).await?;
-    holds(&node.tell(&["pool", "history"], &[])?, "pool.address")?;
+    follow_runbook(new, RUNBOOK, MOVE, &[]).await?;
+    ensure_contains(&node.run_cli(&["pool", "history"], &[])?, "pool.address")?;
     restart_each_node(pool, new).await?;
 
-    follow(new, RUNBOOK, RESUME, &[]).await?;
+    follow_runbook(new, RUNBOOK, RESUME, &[]).await?;
     alarm(new, AlarmKind::Insolvent).await?;
     mine_until(new, "the last block settles", "/api/v1/pool", |summary| {
         (summary["totals"]["blocks_settled"] == 3).then_some(())
@@ -79,7 +79,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
         send_coins(new).await?;
     }
     check_paid_once_from_the_new_wallet(new).await?;
-    pool.wait_same_books().await?;
+    pool.wait_for_same_ledger().await?;
     for member in pool.members() {
         member.process.kill().await;
     }
@@ -88,27 +88,27 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
 
 /// Simulates the theft: after one payout, the thief uses the nonce of the next, which the operator
 /// has force-abandoned.
-async fn steal(old: Through<'_>, chain_file: &Path) -> Result<()> {
-    let Through { network, node } = old;
+async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
+    let PoolView { network, node } = old;
     network.control("produce_blocks", json!({"count": 2})).await?;
     find_block(old).await?;
-    mine_until_quiet(old).await?;
+    mine_until_paid(old).await?;
     find_block(old).await?;
     hold_next_payout(old).await?;
-    node.tell(&["payout", "pause"], &[])?;
-    node.tell(&["payout", "abandon"], &["--force"])?;
+    node.run_cli(&["payout", "pause"], &[])?;
+    node.run_cli(&["payout", "abandon"], &["--force"])?;
 
     let early = with_new_wallet(network, chain_file, "early").await?;
-    switch(node, network, &early)?;
-    let rejected = node.refusal(&["pool", "move-wallet"], &["--reason", "too early"])?;
-    holds(&rejected, "can still execute")?;
-    switch(node, &early, network)?;
+    switch_network(node, network, &early)?;
+    let rejected = node.cli_error(&["pool", "move-wallet"], &["--reason", "too early"])?;
+    ensure_contains(&rejected, "can still execute")?;
+    switch_network(node, &early, network)?;
 
     let stolen = json!({"amount_atomic": u64::try_from(wallet_atomic(old).await? / 10 * 9)?});
     network.control("drop_mempool", json!({})).await?;
     network.control("stall_execution", json!({"on": false})).await?;
     network.control("foreign_spend", stolen).await?;
-    node.tell(&["payout", "resume"], &[])?;
+    node.run_cli(&["payout", "resume"], &[])?;
     alarm(old, AlarmKind::UnexplainedNonce).await?;
     mine_until(old, "payouts are paused", "/api/v1/pool", |summary| {
         summary["payouts"]["paused_reason"].as_str().map(drop)
@@ -136,14 +136,18 @@ async fn with_new_wallet(
         std::fs::copy(chain_file, copy)?;
         let _ = std::fs::remove_file(directory.join("network.json"));
         let new = SimulatedNetwork::start(directory, options).await?;
-        let is_whole = new.state().await?["topoheight"] == old.state().await?["topoheight"];
-        Ok(is_whole.then_some(new))
+        let is_complete = new.state().await?["topoheight"] == old.state().await?["topoheight"];
+        Ok(is_complete.then_some(new))
     })
     .await
 }
 
 /// Replaces the pool address, daemon and wallet in a node's configuration.
-fn switch(node: &NodeProcess, from: &SimulatedNetwork, to: &SimulatedNetwork) -> Result<()> {
+fn switch_network(
+    node: &NodeProcess,
+    from: &SimulatedNetwork,
+    to: &SimulatedNetwork,
+) -> Result<()> {
     let (from, to) = (&from.addresses, &to.addresses);
     let mut text = std::fs::read_to_string(node.config_file())?;
     for (old, new) in [
@@ -160,33 +164,33 @@ fn check_doctor_reports_the_address(node: &NodeProcess) -> Result<()> {
     let output = run(&["doctor", &node.config_file().display().to_string()])?;
     let printed = String::from_utf8(output.stdout)?;
     ensure!(!output.status.success(), "{printed}");
-    holds(&printed, "but the ledger has")
+    ensure_contains(&printed, "but the ledger has")
 }
 
-async fn until_not_mining(node: &NodeProcess, notices: usize) -> Result<()> {
+async fn wait_until_not_mining(node: &NodeProcess, message_count: usize) -> Result<()> {
     wait::until("the node stops mining", DEADLINE, || async {
-        let has_said_why = node.log().matches(MOVED).count() >= notices;
-        Ok((has_said_why && node.stratum().is_none()).then_some(()))
+        let has_logged_reason = node.log().matches(MOVED).count() >= message_count;
+        Ok((has_logged_reason && node.stratum().is_none()).then_some(()))
     })
     .await?;
     ensure!(node.probe("/readyz?for=stratum").await? == 503);
     Ok(())
 }
 
-async fn restart_each_node(pool: &ClusterPool, new: Through<'_>) -> Result<()> {
+async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> {
     for member in pool.members() {
-        until_not_mining(&member.process, 1).await?;
+        wait_until_not_mining(&member.process, 1).await?;
     }
     // Until it restarts, the node would compare the ledger with the old wallet.
-    let stale = new.node.refusal(&["payout", "reconcile"], &[])?;
-    holds(&stale, "but this node's is")?;
+    let stale = new.node.cli_error(&["payout", "reconcile"], &[])?;
+    ensure_contains(&stale, "but this node's is")?;
 
     let third = pool.member(3)?;
     ensure!(third.process.stop().await, "node 3 ended badly");
     check_doctor_reports_the_address(&third.process)?;
-    let notices = third.process.log().matches(MOVED).count();
+    let message_count = third.process.log().matches(MOVED).count();
     third.process.start(&[]).await?;
-    until_not_mining(&third.process, notices + 1).await?;
+    wait_until_not_mining(&third.process, message_count + 1).await?;
     for id in [2, 3, 1] {
         let member = pool.member(id)?;
         ensure!(member.process.stop().await, "node {id} ended badly");
@@ -194,21 +198,21 @@ async fn restart_each_node(pool: &ClusterPool, new: Through<'_>) -> Result<()> {
             // This needs the vote of node 3, whose configuration has the old address.
             run_all(new, ["raftpool payout pause CONFIG"].into_iter(), &[]).await?;
         }
-        switch(&member.process, &pool.network, new.network)?;
+        switch_network(&member.process, &pool.network, new.network)?;
         member.process.start(&[]).await?;
         wait::until("the node mines again", DEADLINE, || async {
             Ok(member.process.stratum().map(drop))
         })
         .await?;
     }
-    pool.insist(&["transfer"], &["1"]).await
+    pool.retry_command(&["transfer"], &["1"]).await
 }
 
 /// Checks that the miner has received the earnings of three blocks: one from the old wallet and two
 /// from the new one.
-async fn check_paid_once_from_the_new_wallet(new: Through<'_>) -> Result<()> {
-    let Through { network, node } = new;
-    mine_until_quiet(new).await?;
+async fn check_paid_once_from_the_new_wallet(new: PoolView<'_>) -> Result<()> {
+    let PoolView { network, node } = new;
+    mine_until_paid(new).await?;
     let state = network.state().await?;
     let (mut received, mut is_from_new) = (0, Vec::new());
     for executed in state["executed"].as_array().context("executed")? {
@@ -226,11 +230,11 @@ async fn check_paid_once_from_the_new_wallet(new: Through<'_>) -> Result<()> {
     ensure!(is_exact && received > earned / 100 * 99, "{received}: {miner}");
     let summary = node.api("/api/v1/pool").await?;
     ensure!(summary["totals"]["blocks_settled"] == 3, "{summary}");
-    node.verify_books()?;
+    node.verify_ledger()?;
     let export = node.config_file().with_file_name("export.jsonl");
     let export = export.display().to_string();
-    node.tell(&["ledger", "export"], &["--output", &export])?;
-    tell(&["ledger", "replay", &export]).map(drop)
+    node.run_cli(&["ledger", "export"], &["--output", &export])?;
+    run_cli(&["ledger", "replay", &export]).map(drop)
 }
 
 /// Restores a backup that has the old address and a balance that the new wallet has since paid.
@@ -240,22 +244,22 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     let node = &NodeProcess::new("restored", &directory, Vec::new())?;
     let options =
         PoolOptions { sections: "[backup]\ndirectory = \"backups\"\n".into(), ..hashing_options() };
-    let text = configuration::alone(&options, &new.addresses, new.password_file());
+    let text = configuration::standalone(&options, &new.addresses, new.password_file());
     let text = text.replace("[node]\n", "[node]\nid = 9\n");
     std::fs::write(node.config_file(), text)?;
     let backup = backup.display().to_string();
-    holds(&node.refusal(&["backup", "restore"], &[&backup])?, RUNBOOK)?;
-    switch(node, new, old)?;
-    node.tell(&["backup", "restore"], &[&backup])?;
+    ensure_contains(&node.cli_error(&["backup", "restore"], &[&backup])?, RUNBOOK)?;
+    switch_network(node, new, old)?;
+    node.run_cli(&["backup", "restore"], &[&backup])?;
     node.start(&[]).await?;
     let reconcile = ["raftpool payout reconcile CONFIG --apply --reason TEXT"];
-    run_all(Through { network: old, node }, reconcile.into_iter(), &[]).await?;
+    run_all(PoolView { network: old, node }, reconcile.into_iter(), &[]).await?;
 
-    switch(node, old, new)?;
-    let new = Through { network: new, node };
-    follow(new, RUNBOOK, MOVE, &[]).await?;
+    switch_network(node, old, new)?;
+    let new = PoolView { network: new, node };
+    follow_runbook(new, RUNBOOK, MOVE, &[]).await?;
     ensure!(node.stop().await, "the restored node ended badly");
     node.start(&[]).await?;
-    follow(new, RUNBOOK, RESUME, &[]).await?;
+    follow_runbook(new, RUNBOOK, RESUME, &[]).await?;
     check_paid_once_from_the_new_wallet(new).await
 }

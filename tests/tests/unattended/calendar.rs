@@ -3,17 +3,17 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{Through, audit_payouts, find_block, mine_until_quiet};
+use raftpool_tests::scenario::{PoolView, audit_payouts, find_block, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-use super::{DAY_MS, serves, status};
+use super::{DAY_MS, status, wait_until_serving};
+use crate::accounts::fixture::{api, options};
 use crate::accounts::mail::MailServer;
-use crate::accounts::scene::{api, options};
 
 const DAYS: u64 = 400;
 const STEP_DAYS: u64 = 10;
@@ -34,18 +34,18 @@ async fn after_400_days_the_pool_still_mines_pays_credits_backs_up_and_notifies(
         ..ClusterOptions::default()
     })
     .await?;
-    let passed = pass_the_days(&pool, &mut relay).await;
-    passed.inspect_err(|_| pool.keep_files())
+    let result = simulate_days(&pool, &mut relay).await;
+    result.inspect_err(|_| pool.keep_files())
 }
 
-async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()> {
+async fn simulate_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()> {
     let (network, node) = (&pool.network, &pool.member(2)?.process);
-    let through = Through { network, node };
+    let through = PoolView { network, node };
     network.control("produce_blocks", json!({"count": 2})).await?;
-    node.apply("incentives.tiers = [{ days_min = 1, rebate_bps = 5000 }]")?;
+    node.apply_settings("incentives.tiers = [{ days_min = 1, rebate_bps = 5000 }]")?;
     find_block(through).await?;
-    mine_until_quiet(through).await?;
-    let mut miner = Visitor::register(api(node)?, "miner").await?;
+    mine_until_paid(through).await?;
+    let mut miner = TestBrowser::register(api(node)?, "miner").await?;
     relay.confirm(&mut miner, MAILBOX).await?;
     let address = format!("/addresses/{}", MINERS[0]);
     miner.send("PUT", &address, Value::Null).await?.expect(204)?;
@@ -53,7 +53,7 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
     let start_ms = now_ms() / DAY_MS * DAY_MS + DAY_MS / 2;
     for day in (1..=DAYS / STEP_DAYS).map(|step| step * STEP_DAYS) {
         let time_ms = start_ms + day * DAY_MS;
-        let lived = async {
+        let step = async {
             pool.set_clock(time_ms).await?;
             wait_for_renewal(pool, time_ms).await?;
             if day == LOST_ON_DAY {
@@ -64,16 +64,16 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
                 let next = &running[usize::try_from(day / RESTART_DAYS)? % running.len()].process;
                 next.kill().await;
                 next.start(&[]).await?;
-                serves(next).await?;
-                serves(node).await?;
-                work_a_day(through, time_ms).await?;
+                wait_until_serving(next).await?;
+                wait_until_serving(node).await?;
+                mine_and_back_up(through, time_ms).await?;
                 // Payout notifications within an hour are batched.
                 pool.set_clock(time_ms + DAY_MS / 12).await?;
-                relay.mail(MAILBOX, &date_of(time_ms)?).await?;
+                relay.mail(MAILBOX, &mail_date(time_ms)?).await?;
             }
             anyhow::Ok(())
         };
-        lived.await.with_context(|| format!("day {day}"))?;
+        step.await.with_context(|| format!("day {day}"))?;
     }
 
     pool.set_clock(start_ms + (DAYS + 1) * DAY_MS).await?;
@@ -83,7 +83,7 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
         Ok((day >= Some(start_ms / DAY_MS + DAYS)).then_some(()))
     })
     .await?;
-    mine_until_quiet(through).await?;
+    mine_until_paid(through).await?;
     ensure!(audit_payouts(through).await? > DAYS / RESTART_DAYS);
     wait::until("only the lost node is a problem", DEADLINE, || async {
         let status = status(node)?;
@@ -99,11 +99,11 @@ async fn pass_the_days(pool: &ClusterPool, relay: &mut MailServer) -> Result<()>
         Ok(Some(()))
     })
     .await?;
-    node.verify_books()
+    node.verify_ledger()
 }
 
 /// Formats a date as in an email's `Date` header.
-fn date_of(time_ms: u64) -> Result<String> {
+fn mail_date(time_ms: u64) -> Result<String> {
     let printed = std::process::Command::new("date")
         .env("LC_ALL", "C")
         .args(["-u", &format!("--date=@{}", time_ms / 1_000), "+%d %b %Y"])
@@ -122,9 +122,9 @@ async fn wait_for_renewal(pool: &ClusterPool, time_ms: u64) -> Result<()> {
     Ok(())
 }
 
-async fn work_a_day(through: Through<'_>, time_ms: u64) -> Result<()> {
+async fn mine_and_back_up(through: PoolView<'_>, time_ms: u64) -> Result<()> {
     find_block(through).await?;
-    mine_until_quiet(through).await?;
+    mine_until_paid(through).await?;
     let name = "raftpool_backup_newest_timestamp_seconds";
     wait_for_time(through.node, name, time_ms - 1_000).await
 }

@@ -7,11 +7,11 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use raftpool::system::now_ms;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::executable;
 use raftpool_tests::switches::CLOCK_FILE_VARIABLE;
 
-use super::{DAY_MS, alert, alert_ends, outcome};
+use super::{DAY_MS, alert, run_command, wait_until_alert_clears};
 
 fn issue(pool: &ClusterPool, member: &Member) -> Result<()> {
     let issued = Command::new(executable()?)
@@ -25,7 +25,7 @@ fn issue(pool: &ClusterPool, member: &Member) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn expired_means_expired_in_every_status_until_the_runbook_is_followed() -> Result<()> {
+async fn expired_certificate_is_reported_everywhere_until_reissued() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         renews_certificates: false,
         has_clock_file: true,
@@ -35,27 +35,27 @@ async fn expired_means_expired_in_every_status_until_the_runbook_is_followed() -
     .await?;
     pool.set_clock(now_ms() + 91 * DAY_MS).await?;
     let node = &pool.member(1)?.process;
-    holds(&alert(node, "CertificateExpired").await?, "has expired")?;
+    ensure_contains(&alert(node, "CertificateExpired").await?, "has expired")?;
     for command in [&["cluster", "status"][..], &["cluster", "check"], &["doctor"]] {
-        let (code, printed) = outcome(node, command, &[])?;
+        let (code, printed) = run_command(node, command, &[])?;
         ensure!(code != 0, "{command:?}: {printed}");
-        holds(&printed, "certificate has expired")?;
+        ensure_contains(&printed, "certificate has expired")?;
     }
 
     for member in pool.members() {
         issue(&pool, &member)?;
     }
-    alert_ends(node, "CertificateExpired").await?;
+    wait_until_alert_clears(node, "CertificateExpired").await?;
     for member in pool.members() {
         member.process.stop().await;
         member.process.start(&[]).await?;
     }
-    pool.network.pass_to(now_ms() + 91 * DAY_MS + 1_000).await?;
+    pool.network.advance_time(now_ms() + 91 * DAY_MS + 1_000).await?;
     pool.wait_healthy(HEALING_DEADLINE).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn issuing_keeps_the_owner_and_a_failed_reload_is_an_alert() -> Result<()> {
+async fn reissue_preserves_ownership_and_failed_reload_raises_an_alert() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         nodes: 1,
         is_plain: true,
@@ -74,8 +74,8 @@ async fn issuing_keeps_the_owner_and_a_failed_reload_is_an_alert() -> Result<()>
 
     std::fs::write(&key, "truncated")?;
     let summary = alert(&member.process, "CertificateFaulty").await?;
-    holds(&summary, "node.key")?;
+    ensure_contains(&summary, "node.key")?;
     issue(&pool, &member)?;
     ensure!(access()? == before, "{:?} was {before:?}", access());
-    alert_ends(&member.process, "CertificateFaulty").await
+    wait_until_alert_clears(&member.process, "CertificateFaulty").await
 }

@@ -3,15 +3,15 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
-use raftpool_tests::story::{audit_payouts, find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{DAY_MS, alert, alert_ends, serves};
-use crate::runbooks::follow;
+use super::{DAY_MS, alert, wait_until_alert_clears, wait_until_serving};
+use crate::runbooks::follow_runbook;
 
 const YEAR_MS: i64 = 365 * 86_400_000;
 
@@ -34,7 +34,7 @@ async fn restart(pool: &mut Pool) -> Result<()> {
         ("RAFTPOOL__BACKUP__AFTER_PAYOUTS", "false"),
     ])
     .await?;
-    serves(&pool.node).await
+    wait_until_serving(&pool.node).await
 }
 
 fn skew(pool: &Pool, offset_ms: i64) -> Result<()> {
@@ -44,24 +44,24 @@ fn skew(pool: &Pool, offset_ms: i64) -> Result<()> {
 /// Finds a block and waits for its payout. Returns the block's ledger time.
 async fn earn(pool: &Pool) -> Result<u64> {
     find_block(pool).await?;
-    mine_until_quiet(pool).await?;
+    mine_until_paid(pool).await?;
     let state = pool.api("/api/v1/pool").await?;
     state["last_block_found_at_ms"].as_u64().context("a block")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_jump_never_enters_the_ledger_not_even_at_a_start() -> Result<()> {
+async fn clock_jump_never_enters_the_ledger_even_after_a_restart() -> Result<()> {
     let mut pool = start().await?;
     skew(&pool, YEAR_MS)?;
     ensure!(earn(&pool).await? <= now_ms());
-    holds(&alert(&pool.node, "ClockWrong").await?, "ahead; the node ignores it")?;
+    ensure_contains(&alert(&pool.node, "ClockWrong").await?, "ahead; the node ignores it")?;
     let reason = ["--reason", "test"];
-    let refusal = pool.node.refusal(&["cluster", "set-time"], &reason)?;
-    holds(&refusal, "confirm this host's clock")?;
+    let error = pool.node.cli_error(&["cluster", "set-time"], &reason)?;
+    ensure_contains(&error, "confirm this host's clock")?;
     restart(&mut pool).await?;
     ensure!(earn(&pool).await? <= now_ms());
     skew(&pool, 0)?;
-    alert_ends(&pool.node, "ClockWrong").await?;
+    wait_until_alert_clears(&pool.node, "ClockWrong").await?;
     ensure!(earn(&pool).await? <= now_ms());
     ensure!(audit_payouts(&pool).await? == 3);
     Ok(())
@@ -71,10 +71,10 @@ async fn a_jump_never_enters_the_ledger_not_even_at_a_start() -> Result<()> {
 async fn real_downtime_of_months_is_accepted() -> Result<()> {
     let mut pool = start().await?;
     earn(&pool).await?;
-    pool.node.tell(&["backup", "create"], &[])?;
+    pool.node.run_cli(&["backup", "create"], &[])?;
     pool.stop_node().await;
     let later_ms = now_ms() + 200 * DAY_MS;
-    pool.network.pass_to(later_ms).await?;
+    pool.network.advance_time(later_ms).await?;
     restart(&mut pool).await?;
     wait::until("the node accepts the time", DEADLINE, || async {
         let time_ms = pool.api("/api/v1/pool").await?["node"]["now_ms"].as_u64();
@@ -84,7 +84,7 @@ async fn real_downtime_of_months_is_accepted() -> Result<()> {
     // The command fails while the overdue backup is missing, unless it gets a status from before
     // the node accepted the time.
     let status = wait::until("the node is healthy", DEADLINE, || async {
-        let status = pool.node.tell_json(&["cluster", "status"], &[])?;
+        let status = pool.node.run_cli_json(&["cluster", "status"], &[])?;
         let backup_at_ms = status["nodes"][0]["vitals"]["gauges"]["backup_at_ms"].as_u64();
         ensure!(backup_at_ms > Some(later_ms - DAY_MS), "{status}");
         Ok(Some(status))
@@ -98,28 +98,28 @@ async fn real_downtime_of_months_is_accepted() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_that_is_a_year_ahead_is_repaired_as_the_runbook_says() -> Result<()> {
+async fn runbook_repairs_a_ledger_that_is_a_year_ahead() -> Result<()> {
     let pool = start().await?;
     // Without a daemon, nothing contradicts the forced time.
     pool.control("daemon", json!({"on": false})).await?;
     skew(&pool, YEAR_MS)?;
     let node = &pool.node;
-    node.tell(&["cluster", "set-time"], &["--reason", "mistake", "--force"])?;
-    node.tell(&["payout", "pause"], &["--reason", "dated next year"])?;
-    node.tell(&["payout", "resume"], &[])?;
+    node.run_cli(&["cluster", "set-time"], &["--reason", "mistake", "--force"])?;
+    node.run_cli(&["payout", "pause"], &["--reason", "dated next year"])?;
+    node.run_cli(&["payout", "resume"], &[])?;
     skew(&pool, 0)?;
     pool.control("daemon", json!({"on": true})).await?;
     wait::until("the ledger is reported to be ahead", DEADLINE, || async {
-        holds(&alert(node, "ClockWrong").await?, "the ledger's time").map(Some)
+        ensure_contains(&alert(node, "ClockWrong").await?, "the ledger's time").map(Some)
     })
     .await?;
-    serves(node).await?;
+    wait_until_serving(node).await?;
     ensure!(earn(&pool).await? > now_ms() + 300 * DAY_MS);
 
-    let printed = follow(&pool, "ClockWrong", "ledger's time is ahead, use", &[]).await?;
-    holds(&printed, "was set back")?;
-    alert_ends(node, "ClockWrong").await?;
+    let printed = follow_runbook(&pool, "ClockWrong", "ledger's time is ahead, use", &[]).await?;
+    ensure_contains(&printed, "was set back")?;
+    wait_until_alert_clears(node, "ClockWrong").await?;
     ensure!(earn(&pool).await? <= now_ms());
     ensure!(audit_payouts(&pool).await? == 2);
-    holds(&node.tell(&["ledger", "verify"], &[])?, "every invariant")
+    ensure_contains(&node.run_cli(&["ledger", "verify"], &[])?, "every invariant")
 }

@@ -2,50 +2,54 @@
 //! health.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::{PASSWORD, Visitor};
+use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
-use raftpool_tests::story::{find_block, mine_until, mine_until_quiet};
+use raftpool_tests::scenario::{find_block, mine_until, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-use super::{alert, alert_ends, outcome, status};
+use super::{alert, run_command, status, wait_until_alert_clears};
+use crate::accounts::fixture::{api, options, panel};
 use crate::accounts::mail::MailServer;
-use crate::accounts::scene::{api, options, panel};
 
 /// Checks that the alert appears in the status, the metrics, `doctor` and the panel.
-async fn all_show(node: &NodeProcess, operator: &mut Visitor, name: &str) -> Result<()> {
+async fn assert_shown_everywhere(
+    node: &NodeProcess,
+    operator: &mut TestBrowser,
+    name: &str,
+) -> Result<()> {
     alert(node, name).await?;
-    holds(&outcome(node, &["doctor"], &[])?.1, &format!("{name}.md"))?;
-    let shown = operator.ask("GET", "/admin/v1/health", Value::Null).await?;
-    holds(&shown.expect(200)?.to_string(), name)
+    ensure_contains(&run_command(node, &["doctor"], &[])?.1, &format!("{name}.md"))?;
+    let shown = operator.request("GET", "/admin/v1/health", Value::Null).await?;
+    ensure_contains(&shown.expect(200)?.to_string(), name)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_missing_backup_and_a_waiting_approval_are_shown_alike_everywhere() -> Result<()> {
+async fn missing_backup_and_pending_approval_are_reported_consistently() -> Result<()> {
     let pool = Pool::start(options(String::new())).await?;
     let node = &pool.node;
     pool.control("auto_mine", json!({"every_ms": 1_000})).await?;
-    Visitor::register(api(node)?, "boss").await?;
-    node.tell(&["account", "role"], &["boss", "owner"])?;
-    let mut operator = Visitor::new(panel(node)?);
+    TestBrowser::register(api(node)?, "boss").await?;
+    node.run_cli(&["account", "role"], &["boss", "owner"])?;
+    let mut operator = TestBrowser::new(panel(node)?);
     operator.log_in("boss", PASSWORD).await?.expect(201)?;
-    all_show(node, &mut operator, "NoBackup").await?;
+    assert_shown_everywhere(node, &mut operator, "NoBackup").await?;
 
-    node.apply("payout_approval_above_atomic = 0")?;
+    node.apply_settings("payout_approval_above_atomic = 0")?;
     find_block(&pool).await?;
-    mine_until(&pool, "a payout waits", "/api/v1/pool", |answer| {
-        (answer["payouts"]["open"]["awaits_approval"] == true).then_some(())
+    mine_until(&pool, "a payout waits", "/api/v1/pool", |response| {
+        (response["payouts"]["open"]["awaits_approval"] == true).then_some(())
     })
     .await?;
-    all_show(node, &mut operator, "ApprovalWanted").await?;
+    assert_shown_everywhere(node, &mut operator, "ApprovalWanted").await?;
     ensure!(status(node)?["health"] == "degraded");
     ensure!(node.metric("raftpool_health_status").await? == 1.0);
     let public = node.api("/api/v1/nodes").await?;
-    let is_true = public["health"] == "healthy" && public["are_payouts_delayed"] == true;
-    ensure!(is_true, "no node is down, and payouts wait: {public}");
+    let is_expected = public["health"] == "healthy" && public["are_payouts_delayed"] == true;
+    ensure!(is_expected, "no node is down, and payouts wait: {public}");
     Ok(())
 }
 
@@ -64,7 +68,7 @@ async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() 
         return raftpool_tests::environment::skip("this user cannot mount a small disk");
     };
     disk.leave_free(100 << 20)?;
-    holds(&alert(node, "DiskLow").await?, "MiB of disk space is free")?;
+    ensure_contains(&alert(node, "DiskLow").await?, "MiB of disk space is free")?;
     ensure!(node.metric("raftpool_disk_free_bytes").await? < f64::from(128 << 20));
     ensure!(node.probe("/readyz?for=stratum").await? == 200);
     disk.leave_free(20 << 20)?;
@@ -73,16 +77,16 @@ async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() 
         Ok((node.probe("/readyz?for=stratum").await? != 200).then_some(()))
     })
     .await?;
-    disk.relieve()?;
-    super::serves(node).await?;
+    disk.free_space()?;
+    super::wait_until_serving(node).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
 
     node.kill().await;
     disk.fill()?;
-    let advice = node.start_in_vain().await?;
+    let advice = node.start_expecting_failure().await?;
     ensure!(!advice.contains("move it aside"), "{advice}");
-    holds(&advice, "space")?;
-    disk.relieve()?;
+    ensure_contains(&advice, "space")?;
+    disk.free_space()?;
     node.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await.map(drop)
 }
@@ -93,10 +97,10 @@ async fn a_relay_that_rejects_everything_is_reported_and_disables_no_contact() -
     let pool = Pool::start(options(relay.sections())).await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let mut miners = Vec::new();
     for name in ["one", "two", "three"] {
-        let mut miner = Visitor::register(api(&pool.node)?, name).await?;
+        let mut miner = TestBrowser::register(api(&pool.node)?, name).await?;
         relay.confirm(&mut miner, &format!("{name}@mail.example")).await?;
         let address = format!("/addresses/{}", MINERS[0]);
         miner.send("PUT", &address, Value::Null).await?.expect(204)?;
@@ -104,9 +108,9 @@ async fn a_relay_that_rejects_everything_is_reported_and_disables_no_contact() -
     }
     relay.permit_relaying(false)?;
     find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let summary = alert(&pool.node, "NoticesStuck").await?;
-    holds(&summary, "relay not permitted")?;
+    ensure_contains(&summary, "relay not permitted")?;
     for miner in &mut miners {
         let contacts = miner.get("/contacts").await?.expect(200)?;
         let state = contacts["items"][0]["state"].as_str().context("state")?;
@@ -114,5 +118,5 @@ async fn a_relay_that_rejects_everything_is_reported_and_disables_no_contact() -
     }
     relay.permit_relaying(true)?;
     relay.mail("one@mail.example", "XEL").await?;
-    alert_ends(&pool.node, "NoticesStuck").await
+    wait_until_alert_clears(&pool.node, "NoticesStuck").await
 }

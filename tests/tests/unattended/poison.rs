@@ -4,45 +4,45 @@
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::story::{Through, credited_by_worker};
+use raftpool_tests::scenario::{PoolView, credited_by_worker};
 use raftpool_tests::wait;
 
-use super::{alert, serves};
-use crate::runbooks::follow;
+use super::{alert, wait_until_serving};
+use crate::runbooks::follow_runbook;
 
 async fn connect(node: &NodeProcess, address: &str) -> Result<ScriptedMiner> {
-    serves(node).await?;
+    wait_until_serving(node).await?;
     let stratum = node.stratum().context("it serves no miners")?;
     ScriptedMiner::connect(stratum, address, "rig", "x").await
 }
 
 /// Submits ten shares, and returns how many were acknowledged.
-async fn work(node: &NodeProcess, address: &str) -> Result<u64> {
+async fn submit_shares(node: &NodeProcess, address: &str) -> Result<u64> {
     let mut miner = connect(node, address).await?;
     miner.submit_fresh(10).await?;
-    miner.read_answers().await?;
+    miner.read_responses().await?;
     Ok(miner.accepted)
 }
 
 /// Corrupts the second miner's record on every node's disk. Returns the number of the first miner's
 /// acknowledged shares.
-async fn damage(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
-    ensure!(work(node, MINERS[1]).await? > 0);
-    pool.wait_same_books().await?;
+async fn corrupt_record(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
+    ensure!(submit_shares(node, MINERS[1]).await? > 0);
+    pool.wait_for_same_ledger().await?;
     for member in pool.members() {
-        member.order_faults("spoil_second_miner")?;
+        member.set_faults("spoil_second_miner")?;
     }
-    let acknowledged = work(node, MINERS[0]).await?;
+    let acknowledged = submit_shares(node, MINERS[0]).await?;
     for member in pool.members() {
         wait::until("the record is damaged", DEADLINE, || async {
-            Ok(member.process.verify_books().err())
+            Ok(member.process.verify_ledger().err())
         })
         .await?;
-        member.order_faults("")?;
+        member.set_faults("")?;
         member.process.stop().await;
         member.process.start(&[]).await?;
     }
@@ -51,7 +51,7 @@ async fn damage(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped() -> Result<()> {
+async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         // Prevents unplanned elections.
         election_timeout_ms: 1_500,
@@ -59,21 +59,21 @@ async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped
     })
     .await?;
     let (members, network) = (pool.members(), &pool.network);
-    let mut acknowledged = damage(&pool, &members[0].process).await?;
+    let mut acknowledged = corrupt_record(&pool, &members[0].process).await?;
     let leader = &pool.member(pool.leader().await?)?.process;
     let deposit = ["--from=deposits", "--to=reserve", "--amount=9", "--force", "--reason=test"];
-    leader.tell(&["pool", "move"], &deposit)?;
+    leader.run_cli(&["pool", "move"], &deposit)?;
     let credit = [MINERS[1], "--credit=1", "--account=reserve", "--reason=test"];
-    let (code, printed) = super::outcome(leader, &["miner", "adjust"], &credit)?;
+    let (code, printed) = super::run_command(leader, &["miner", "adjust"], &credit)?;
     ensure!(code != 0, "{printed}");
-    holds(&printed, "would stop every node")?;
-    holds(&alert(leader, "CommandRejected").await?, "L7")?;
-    acknowledged += work(leader, MINERS[0]).await?;
+    ensure_contains(&printed, "would stop every node")?;
+    ensure_contains(&alert(leader, "CommandRejected").await?, "L7")?;
+    acknowledged += submit_shares(leader, MINERS[0]).await?;
 
     // Shares have no dry run.
     let mut damaged = connect(leader, MINERS[1]).await?;
     damaged.submit_fresh(1).await?;
-    leader.ends().await?;
+    leader.wait_for_exit().await?;
     let log = leader.log();
     let after = log.rsplit("apply entry ").next().context("the error")?;
     let index: String = after.chars().take_while(char::is_ascii_digit).collect();
@@ -81,14 +81,14 @@ async fn an_operators_command_fails_its_dry_run_and_a_committed_entry_is_skipped
         member.process.kill().await;
     }
     let earlier = (index.parse::<u64>()? - 1).to_string();
-    holds(&leader.refusal(&["ledger", "skip"], &[&earlier])?, "cannot skip entry")?;
+    ensure_contains(&leader.cli_error(&["ledger", "skip"], &[&earlier])?, "cannot skip entry")?;
     for member in &members {
         let node = &member.process;
-        let (through, values) = (Through { network, node }, [("INDEX", index.as_str())]);
-        follow(through, "NodeStopped", "If every node stops", &values).await?;
+        let (through, values) = (PoolView { network, node }, [("INDEX", index.as_str())]);
+        follow_runbook(through, "NodeStopped", "If every node stops", &values).await?;
     }
     try_join_all(members.iter().map(|member| member.process.start(&[]))).await?;
-    acknowledged += work(leader, MINERS[0]).await?;
+    acknowledged += submit_shares(leader, MINERS[0]).await?;
     ensure!(acknowledged == 30, "{acknowledged} shares");
     for member in &members {
         wait::until("every acknowledged share is credited", DEADLINE, || async {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::{Result, ensure};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::wait;
@@ -13,13 +13,13 @@ use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::{alert, alert_ends, outcome};
-use crate::accounts::scene::options;
+use super::{alert, run_command, wait_until_alert_clears};
+use crate::accounts::fixture::options;
 
 const ALERT: &str = "PriceUnavailable";
 
 /// Starts a source that quotes `cents` on every path, and returns the configuration that polls it.
-async fn market(cents: Arc<AtomicU64>) -> Result<String> {
+async fn start_price_source(cents: Arc<AtomicU64>) -> Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?;
     tokio::spawn(async move {
@@ -42,7 +42,7 @@ async fn respond(mut stream: TcpStream, cents: u64) -> std::io::Result<()> {
     stream.write_all(response.as_bytes()).await
 }
 
-async fn shows(node: &NodeProcess, nano: &str) -> Result<()> {
+async fn wait_for_price(node: &NodeProcess, nano: &str) -> Result<()> {
     wait::until("the API has the price", DEADLINE, || async {
         let pool = node.api("/api/v1/pool").await?;
         Ok((pool["price"]["price_nano"] == nano).then_some(()))
@@ -53,39 +53,39 @@ async fn shows(node: &NodeProcess, nano: &str) -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts() -> Result<()> {
     let cents = Arc::new(AtomicU64::new(5));
-    let pool = Pool::start(options(market(cents.clone()).await?)).await?;
+    let pool = Pool::start(options(start_price_source(cents.clone()).await?)).await?;
     let node = &pool.node;
     pool.control("auto_mine", json!({"every_ms": 1_000})).await?;
-    shows(node, "50000000").await?;
-    let doctor = || outcome(node, &["doctor"], &[]).map(|(_, printed)| printed);
-    holds(&doctor()?, "all sources agree on 0.05 USD")?;
+    wait_for_price(node, "50000000").await?;
+    let doctor = || run_command(node, &["doctor"], &[]).map(|(_, printed)| printed);
+    ensure_contains(&doctor()?, "all sources agree on 0.05 USD")?;
 
     cents.store(9, Ordering::Relaxed);
-    holds(&alert(node, ALERT).await?, "from 0.05 USD to 0.09 USD")?;
+    ensure_contains(&alert(node, ALERT).await?, "from 0.05 USD to 0.09 USD")?;
     ensure!(node.api("/api/v1/pool").await?["price"].is_null());
     let public = node.api("/api/v1/nodes").await?;
     ensure!(public["health"] == "healthy", "{public}");
-    holds(&node.tell(&["price", "show"], &[])?, "held     0.09 USD")?;
+    ensure_contains(&node.run_cli(&["price", "show"], &[])?, "held     0.09 USD")?;
     // The command is rejected if a poll replaces the held price while it runs.
     wait::until("the price is accepted", DEADLINE, || async {
-        node.tell(&["price", "accept"], &[]).map(Some)
+        node.run_cli(&["price", "accept"], &[]).map(Some)
     })
     .await?;
-    shows(node, "90000000").await?;
-    alert_ends(node, ALERT).await?;
+    wait_for_price(node, "90000000").await?;
+    wait_until_alert_clears(node, ALERT).await?;
 
     cents.store(0, Ordering::Relaxed);
-    holds(&alert(node, ALERT).await?, "no valid price")?;
+    ensure_contains(&alert(node, ALERT).await?, "no valid price")?;
     ensure!(node.api("/api/v1/pool").await?["price"].is_null());
-    holds(&alert(node, "PriceSourceFaulty").await?, "no valid price")?;
-    holds(&doctor()?, "price: the sources do not agree")?;
-    let (code, printed) = outcome(node, &["price", "set"], &["0.07", "--for", "1h"])?;
+    ensure_contains(&alert(node, "PriceSourceFaulty").await?, "no valid price")?;
+    ensure_contains(&doctor()?, "price: the sources do not agree")?;
+    let (code, printed) = run_command(node, &["price", "set"], &["0.07", "--for", "1h"])?;
     ensure!(code != 0 && node.api("/api/v1/pool").await?["price"].is_null());
-    holds(&printed, "more than 20% from the last known price, 0.09 USD")?;
-    node.tell(&["price", "set"], &["0.07", "--for", "1h", "--confirm"])?;
-    shows(node, "70000000").await?;
-    alert_ends(node, ALERT).await?;
+    ensure_contains(&printed, "more than 20% from the last known price, 0.09 USD")?;
+    node.run_cli(&["price", "set"], &["0.07", "--for", "1h", "--confirm"])?;
+    wait_for_price(node, "70000000").await?;
+    wait_until_alert_clears(node, ALERT).await?;
 
     cents.store(7, Ordering::Relaxed);
-    alert_ends(node, "PriceSourceFaulty").await
+    wait_until_alert_clears(node, "PriceSourceFaulty").await
 }

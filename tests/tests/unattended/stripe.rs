@@ -5,14 +5,14 @@ use std::sync::Arc;
 use anyhow::{Context, Result, ensure};
 use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{Fake, SECRET};
-use raftpool_tests::account::Visitor;
-use raftpool_tests::command::holds;
+use raftpool_tests::account::TestBrowser;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::Pool;
 use serde_json::json;
 
-use super::{alert, alert_ends};
-use crate::accounts::scene::{api, options};
+use super::{alert, wait_until_alert_clears};
+use crate::accounts::fixture::{api, options};
 
 const ALERT: &str = "GatewayUnavailable";
 
@@ -28,10 +28,10 @@ async fn a_rejected_onboarding_is_reported_to_the_operator_until_one_succeeds() 
     )))
     .await?;
     let node = &pool.node;
-    node.apply("gateway = { providers = [\"stripe\"] }")?;
+    node.apply_settings("gateway = { providers = [\"stripe\"] }")?;
     let owner = Owner::with_work(pool.stratum(), 1).await?;
     let address = &owner.address;
-    let mut miner = Visitor::register(api(node)?, "miner").await?;
+    let mut miner = TestBrowser::register(api(node)?, "miner").await?;
     let request = json!({"name": "miner", "purpose": "own", "address": address});
     let challenge = miner.send("POST", "/challenge", request).await?;
     let challenge = challenge.expect(200)?;
@@ -43,15 +43,15 @@ async fn a_rejected_onboarding_is_reported_to_the_operator_until_one_succeeds() 
     let path = format!("/api/v1/account/addresses/{address}/stripe-onboarding");
     let mut onboard = async |country: &str| {
         let request = json!({ "country": country });
-        miner.ask_once("POST", &path, &request).await
+        miner.request_once("POST", &path, &request).await
     };
     let unsupported = onboard("AU").await?.expect(400)?;
-    holds(&unsupported.to_string(), "cannot pay this country")?;
+    ensure_contains(&unsupported.to_string(), "cannot pay this country")?;
     stripe.set_accounts_v1_support(false);
     let unavailable = onboard("DE").await?.expect(503)?.to_string();
     ensure!(!unavailable.contains("Accounts v1"), "{unavailable}");
-    holds(&alert(node, ALERT).await?, "enable Accounts v1 support")?;
+    ensure_contains(&alert(node, ALERT).await?, "enable Accounts v1 support")?;
     stripe.set_accounts_v1_support(true);
     onboard("DE").await?.expect(200)?;
-    alert_ends(node, ALERT).await
+    wait_until_alert_clears(node, ALERT).await
 }

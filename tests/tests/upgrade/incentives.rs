@@ -7,24 +7,24 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BonusPeriod, CreditMiners};
 use raftpool_ledger::incentives::{Period, day_of};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::credits::{Writer, noon_ms};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
-use raftpool_tests::story::atomic;
+use raftpool_tests::scenario::atomic;
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 
-use super::run_with;
+use super::restart_with;
 
 const SETTINGS: &str = r#"schemes = ["pplns", "pps"]
 incentives.tiers = [{ days_min = 1, rebate_bps = 1000 }, { hashrate_min = 10, rebate_bps = 5000 }]
 incentives.bonus = { period = "week", days_min = 1 }"#;
-const TO_POT: [&str; 5] =
+const FUND_BONUS_POOL: [&str; 5] =
     ["--force", "--from=deposits", "--to=bonus", "--amount=1000", "--reason=test"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_work() -> Result<()> {
+async fn incentives_start_after_finalization_and_count_older_work() -> Result<()> {
     let Some(old) = Release::First.program()? else {
         return Ok(());
     };
@@ -38,69 +38,69 @@ async fn incentives_begin_only_when_the_upgrade_is_finalized_and_count_older_wor
         ..ClusterOptions::default()
     })
     .await?;
-    story(&pool).await.inspect_err(|_| pool.keep_files())
+    scenario(&pool).await.inspect_err(|_| pool.keep_files())
 }
 
-async fn story(pool: &ClusterPool) -> Result<()> {
+async fn scenario(pool: &ClusterPool) -> Result<()> {
     let (first, second, last) = (pool.member(1)?, pool.member(2)?, pool.member(3)?);
     // Equivalent to ten hashes per second over 30 days.
-    work(&first, MINERS[0], "d=25920000").await?;
+    submit_share(&first, MINERS[0], "d=25920000").await?;
     // Use next week's Sunday, so that this work does not count towards the bonus.
-    let sunday = Period::around(BonusPeriod::Week, day_of(now_ms()) + 7).last_day;
+    let sunday = Period::containing(BonusPeriod::Week, day_of(now_ms()) + 7).last_day;
     for (member, leader) in [(&first, "3"), (&second, "2")] {
-        run_with(pool, member, &executable()?).await?;
-        pool.insist(&["transfer"], &[leader]).await?;
-        are_refused(member)?;
-        pool.wait_same_books().await?;
+        restart_with(pool, member, &executable()?).await?;
+        pool.retry_command(&["transfer"], &[leader]).await?;
+        assert_incentives_rejected(member)?;
+        pool.wait_for_same_ledger().await?;
     }
     first
-        .stand_in(async |cluster| {
+        .run_in_process(async |cluster| {
             let (writer, step) = (Writer::new(cluster, 0), Body::CreditMiners(CreditMiners {}));
-            let refusal = writer.propose(step).await.err().context("it was applied")?;
-            ensure!(matches!(refusal.downcast_ref(), Some(ProposeError::NotAccepted(_))));
-            holds(&refusal.to_string(), "finaliz")
+            let rejection = writer.propose(step).await.err().context("it was applied")?;
+            ensure!(matches!(rejection.downcast_ref(), Some(ProposeError::NotAccepted(_))));
+            ensure_contains(&rejection.to_string(), "finaliz")
         })
         .await?;
 
     // Several days and the end of a week pass under a leader that supports daily runs, while
     // another node does not.
-    pool.insist(&["transfer"], &["2"]).await?;
+    pool.retry_command(&["transfer"], &["2"]).await?;
     pool.set_clock(noon_ms(sunday)).await?;
-    let looks = || second.process.metric("raftpool_payout_steps_total{reconciler=\"credits\"}");
-    let before = looks().await?;
-    let has_looked = || async { Ok((looks().await? > before + 1.0).then_some(())) };
-    wait::until("the leader has looked for a run", DEADLINE, has_looked).await?;
+    let polls = || second.process.metric("raftpool_payout_steps_total{reconciler=\"credits\"}");
+    let before = polls().await?;
+    let has_polled = || async { Ok((polls().await? > before + 1.0).then_some(())) };
+    wait::until("the leader has looked for a run", DEADLINE, has_polled).await?;
     let metrics = second.process.metrics().await?;
-    holds(&metrics, "raftpool_payout_credit_step_seconds_count 0")?;
+    ensure_contains(&metrics, "raftpool_payout_credit_step_seconds_count 0")?;
     ensure!(!metrics.contains("step=\"credit_miners\""), "it has tried");
-    pool.wait_same_books().await?;
-    run_with(pool, &last, &executable()?).await?;
-    are_refused(&last)?;
+    pool.wait_for_same_ledger().await?;
+    restart_with(pool, &last, &executable()?).await?;
+    assert_incentives_rejected(&last)?;
 
-    pool.insist(&["finalize"], &[]).await?;
-    pool.wait_same_books().await?;
-    are_credited(pool, sunday).await
+    pool.retry_command(&["finalize"], &[]).await?;
+    pool.wait_for_same_ledger().await?;
+    assert_incentives_credited(pool, sunday).await
 }
 
 /// Both miners do the same work on the Sunday, but only the first reaches the higher tier, through
 /// its earlier work.
-async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
+async fn assert_incentives_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     let last = pool.member(3)?;
     let node = &last.process;
-    node.tell(&["pool", "apply"], &["--yes"])?;
-    node.tell(&["pool", "move"], &TO_POT)?;
+    node.run_cli(&["pool", "apply"], &["--yes"])?;
+    node.run_cli(&["pool", "move"], &FUND_BONUS_POOL)?;
     let reserve =
         ["--from=deposits", "--to=reserve", "--amount=20000000000", "--force", "--reason=test"];
-    node.tell(&["pool", "move"], &reserve)?;
+    node.run_cli(&["pool", "move"], &reserve)?;
     let mut earned = Vec::new();
     for miner in MINERS {
-        work(&last, miner, "scheme=pps,d=1000000").await?;
+        submit_share(&last, miner, "scheme=pps,d=1000000").await?;
         earned.push(earned_by(&last, miner).await?);
     }
     pool.set_clock(noon_ms(sunday + 1)).await?;
     let bonus = format!("/api/v1/bonuses/{sunday}");
     wait::until("the bonus is paid", DEADLINE, || node.api_if_found(&bonus)).await?;
-    pool.wait_same_books().await?;
+    pool.wait_for_same_ledger().await?;
     for ((miner, before), percent) in MINERS.into_iter().zip(earned).zip([50, 10]) {
         let credits = node.api(&format!("/api/v1/miners/{miner}/credits")).await?;
         let credit = &credits["items"][0];
@@ -114,19 +114,19 @@ async fn are_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
 
 /// Checks that incentives cannot be enabled or funded. The settings remain in the node's
 /// configuration file.
-fn are_refused(member: &Member) -> Result<()> {
-    let refused = member.process.apply(SETTINGS).err();
-    holds(&refused.context("it was applied")?.to_string(), "finaliz")?;
-    holds(&member.process.refusal(&["pool", "move"], &TO_POT)?, "finaliz")
+fn assert_incentives_rejected(member: &Member) -> Result<()> {
+    let error = member.process.apply_settings(SETTINGS).err();
+    ensure_contains(&error.context("it was applied")?.to_string(), "finaliz")?;
+    ensure_contains(&member.process.cli_error(&["pool", "move"], &FUND_BONUS_POOL)?, "finaliz")
 }
 
 /// Submits one share, which must be accepted.
-async fn work(member: &Member, address: &str, password: &str) -> Result<()> {
+async fn submit_share(member: &Member, address: &str, password: &str) -> Result<()> {
     let node = member.process.stratum().context("it serves no miners")?;
     let mut miner = ScriptedMiner::connect(node, address, "rig", password).await?;
     miner.submit_fresh(1).await?;
-    miner.read_answers().await?;
-    ensure!(miner.accepted == 1, "refused: {:?}", miner.refused);
+    miner.read_responses().await?;
+    ensure!(miner.accepted == 1, "refused: {:?}", miner.rejected);
     Ok(())
 }
 

@@ -4,68 +4,68 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use crate::accounts::{account_name, is_outer};
-use crate::arithmetic::take;
+use crate::accounts::{account_name, is_external};
+use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::coin::Currency;
 use crate::command::{Account, Fact, MoveFunds, SecurityEvent, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
-use crate::notices::events::announce;
+use crate::notifications::events::announce;
 use crate::payouts::recovery;
-use crate::stop::Stop;
 use crate::users::policy;
-use crate::version::known::WALLET_VERSION;
-use crate::version::{has_corrections, is_finalized};
+use crate::version::supported::WALLET_VERSION;
+use crate::version::{has_correction_rules, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, Rejection, incentives, key};
 
 /// Applies a `MoveFunds` command. The ledger cannot see the wallet, so the proposer must check a
 /// deposit against it.
 pub(crate) fn move_funds(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &MoveFunds,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let (from, to) = (command.from(), command.to());
     // Logs from before version 4 may contain correction transfers, which were rejected.
     let is_allowed = is_ordinary_route(from, to)
-        || is_correction_route(from, to) && has_corrections(books)?
-        || to == Account::Reconciled && spends_bought(books, from)?;
+        || is_correction_route(from, to) && has_correction_rules(draft)?
+        || to == Account::Reconciled && spends_bought(draft, from)?;
     if !is_allowed {
         return Err(invalid("from", ROUTES).into());
     }
     if from == Account::Bonus {
-        incentives::bonus::check_free(books, settings)?;
+        incentives::bonus::check_uncommitted(draft, settings)?;
     }
-    if to != Account::Reconciled && spends_bought(books, from)? {
-        check_not_retained(books, command.amount_atomic)?;
+    if to != Account::Reconciled && spends_bought(draft, from)? {
+        check_not_retained(draft, command.amount_atomic)?;
     }
     if command.amount_atomic == 0 {
         return Err(invalid("amount_atomic", "must be above 0").into());
     }
     check_reason(&command.reason)?;
-    books.begin_entry(EntryKind::FundsMoved, Subject::Pool, &command.reason);
+    draft.begin_entry(EntryKind::FundsMoved, Subject::Pool, &command.reason);
     if to == Account::Mature && command.miner == settings.pool_address {
         let problem = "must not be the pool's own address, which cannot be paid";
         return Err(invalid("miner", problem).into());
     }
-    transfer(books, command)?;
+    transfer(draft, command)?;
     let change = row::audit::Change::FundsMoved(command.clone());
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 /// Returns whether bought coins are being moved under the rules that make them cover a restore's
 /// losses.
-fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, Stop> {
+fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, CommandError> {
     Ok(from == Account::Bought && is_finalized(ledger, WALLET_VERSION)?)
 }
 
 /// Bought coins that match an uncovered `reconciled` balance may already have left the wallet
 /// (guarantee P4).
-fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
+fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
     if ledger.view().must_reconcile_payouts()? {
         let problem = "cannot be taken from bought coins until the restored ledger is reconciled";
         return Err(invalid("amount_atomic", problem).into());
@@ -86,17 +86,17 @@ fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), 
 }
 
 /// Performs a transfer if the balances allow it, without checking the route.
-pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(), Stop> {
+pub(super) fn transfer(draft: &mut Draft<'_>, command: &MoveFunds) -> Result<(), CommandError> {
     let (from, to, amount_atomic) = (command.from(), command.to(), command.amount_atomic);
-    let currency = books.coin.currency;
+    let currency = draft.coin.currency;
     let check = |account, held_atomic| check_amount(account, held_atomic, amount_atomic, currency);
-    if is_outer(to) {
-        check(to, books.account(to)?)?;
+    if is_external(to) {
+        check(to, draft.account(to)?)?;
     }
     match from {
         Account::Mature => {}
-        from if is_outer(from) => check(from, room_atomic(books)?)?,
-        from => check(from, books.account(from)?)?,
+        from if is_external(from) => check(from, remaining_supply_atomic(draft)?)?,
+        from => check(from, draft.account(from)?)?,
     }
     if ![from, to].contains(&Account::Mature) {
         if !command.miner.is_empty() {
@@ -106,64 +106,64 @@ pub(super) fn transfer(books: &mut Draft<'_>, command: &MoveFunds) -> Result<(),
             )
             .into());
         }
-        return books.transfer(from, to, amount_atomic);
+        return draft.transfer(from, to, amount_atomic);
     }
-    check_address(books, "miner", &command.miner)?;
+    check_address(draft, "miner", &command.miner)?;
     if to == Account::Mature {
-        let mut open = books.open_miner(&command.miner)?;
-        books.transfer_of(&mut open, from, to, amount_atomic)?;
+        let mut open = draft.open_miner(&command.miner)?;
+        draft.transfer_for(&mut open, from, to, amount_atomic)?;
         // A restored ledger may have lost a withdrawal of the same coins.
-        if spends_bought(books, from)? {
-            recovery::offset(books, &mut open, amount_atomic)?;
+        if spends_bought(draft, from)? {
+            recovery::offset(draft, &mut open, amount_atomic)?;
         }
-        return books.close_miner(open);
+        return draft.close_miner(open);
     }
-    let Some(miner) = books.get(&key::miner(&command.miner))? else {
+    let Some(miner) = draft.get(&key::miner(&command.miner))? else {
         return Err(Rejection::UnknownMiner(command.miner.clone()).into());
     };
     if !command.allows_debt {
         check(from, miner.balance_atomic)?;
     }
-    let open = books.open_miner(&command.miner)?;
-    debit(books, open, to, amount_atomic)
+    let open = draft.open_miner(&command.miner)?;
+    debit(draft, open, to, amount_atomic)
 }
 
 /// Takes earnings back from a miner, moved funds first, and notifies the address's followers. Any
 /// shortfall in the balance becomes debt.
 pub(crate) fn debit(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     mut open: OpenMiner,
     to: Account,
     amount_atomic: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let earned_atomic = open.miner.earned_atomic;
     if amount_atomic > earned_atomic {
         let problem = format!(
             "exceeds the total earnings of {} ({})",
             open.address,
-            books.coin.currency.amount(earned_atomic)
+            draft.coin.currency.amount(earned_atomic)
         );
         return Err(invalid("amount_atomic", problem).into());
     }
-    books.lend_up_to(&mut open, amount_atomic)?;
-    books.transfer_of(&mut open, Account::Mature, to, amount_atomic)?;
+    draft.lend_up_to(&mut open, amount_atomic)?;
+    draft.transfer_for(&mut open, Account::Mature, to, amount_atomic)?;
     open.miner.moved_atomic = open.miner.moved_atomic.saturating_sub(amount_atomic);
-    if amount_atomic > 0 && is_finalized(books, ACCESS_VERSION)? {
-        let fact = Fact {
+    if amount_atomic > 0 && is_finalized(draft, ACCESS_VERSION)? {
+        let event = Fact {
             miner: open.address.clone(),
             amount_atomic,
-            ..policy::fact(SecurityEvent::BalanceDebited)
+            ..policy::security_payload(SecurityEvent::BalanceDebited)
         };
-        announce(books, fact)?;
+        announce(draft, event)?;
     }
-    books.close_miner(open)
+    draft.close_miner(open)
 }
 
-pub(crate) fn is_of_pot(command: &MoveFunds) -> bool {
+pub(crate) fn involves_bonus_pool(command: &MoveFunds) -> bool {
     [command.from(), command.to()].contains(&Account::Bonus)
 }
 
-pub(crate) fn is_of_purchases(command: &MoveFunds) -> bool {
+pub(crate) fn moves_bought_coins(command: &MoveFunds) -> bool {
     command.from() == Account::Bought
 }
 
@@ -199,24 +199,25 @@ fn is_ordinary_route(from: Account, to: Account) -> bool {
 
 fn is_correction_route(from: Account, to: Account) -> bool {
     use Account as A;
-    let is_of_pool = |account| {
+    let is_pool_account = |account| {
         is_fee(account) || matches!(account, A::Reserve | A::Bonus | A::Rounding | A::Donations)
     };
     match (from, to) {
-        (A::Mature, to) => is_of_pool(to) || to == A::Deposits,
+        (A::Mature, to) => is_pool_account(to) || to == A::Deposits,
         (A::Deposits | A::Reserve | A::Bonus, A::Mature) | (A::Deposits, A::Reconciled) => true,
-        (from, A::Deposits | A::Reconciled) => is_of_pool(from),
+        (from, A::Deposits | A::Reconciled) => is_pool_account(from),
         _ => false,
     }
 }
 
 /// Returns the coin's maximum supply minus the total inflow.
-pub(crate) fn room_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
-    let mut room = books.coin.supply_max_atomic;
-    for outer in [Account::Income, Account::Deposits, Account::Reconciled] {
-        room = take(room, books.account(outer)?, "maximum supply minus total inflow")?;
+pub(crate) fn remaining_supply_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
+    let mut remaining = draft.coin.supply_max_atomic;
+    for external in [Account::Income, Account::Deposits, Account::Reconciled] {
+        remaining =
+            subtract(remaining, draft.account(external)?, "maximum supply minus total inflow")?;
     }
-    Ok(room)
+    Ok(remaining)
 }
 
 pub(super) fn check_amount(

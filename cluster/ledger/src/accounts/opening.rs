@@ -7,17 +7,17 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use crate::accounts::funds::{check_amount, debit, room_atomic};
+use crate::accounts::funds::{check_amount, debit, remaining_supply_atomic};
 use crate::arithmetic::add;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::command::{Account, ImportBalances, OpeningBalance, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
-use crate::{Outcome, key, terms};
+use crate::{Outcome, key, miner_settings};
 
 /// Maximum number of balances per command.
 pub const IMPORTED_MAX: usize = 1_000;
@@ -28,7 +28,7 @@ pub(crate) fn import(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     command: &ImportBalances,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     if command.balances.len() > IMPORTED_MAX {
         return Err(invalid("balances", format!("must be at most {IMPORTED_MAX}")).into());
@@ -59,7 +59,7 @@ fn credit(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     balance: &OpeningBalance,
-) -> Result<Option<u64>, Stop> {
+) -> Result<Option<u64>, CommandError> {
     let (miner, amount_atomic) = (&balance.miner, balance.amount_atomic);
     if *miner == settings.pool_address {
         return Err(invalid("miner", "must not be the pool's own address").into());
@@ -76,15 +76,15 @@ fn credit(
         known => known.unwrap_or_default(),
     };
     let currency = ledger.coin.currency;
-    check_amount(Account::Deposits, room_atomic(ledger)?, amount_atomic, currency)?;
+    check_amount(Account::Deposits, remaining_supply_atomic(ledger)?, amount_atomic, currency)?;
     let mut open = ledger.open_miner(miner)?;
-    ledger.transfer_of(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
+    ledger.transfer_for(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
     // A restored ledger may have lost an import whose balances were paid.
     recovery::offset(ledger, &mut open, amount_atomic)?;
     ledger.close_miner(open)?;
     record.amount_atomic = amount_atomic;
     let is_higher = balance.threshold_atomic > settings.payout_threshold_atomic;
-    if is_higher && terms::replace_threshold(ledger, miner, 0, balance.threshold_atomic)? {
+    if is_higher && miner_settings::replace_threshold(ledger, miner, 0, balance.threshold_atomic)? {
         record.threshold_atomic = balance.threshold_atomic;
     }
     ledger.put(key::opening_balance(miner), &record);
@@ -93,7 +93,7 @@ fn credit(
 
 /// Returns the amount taken back, or `None` if the address has no opening balance. Any part that
 /// was already paid out becomes debt.
-fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
+fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, CommandError> {
     let Some(record) = ledger.get(&key::opening_balance(miner))? else {
         return Ok(None);
     };
@@ -103,7 +103,7 @@ fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
     let open = ledger.open_miner(miner)?;
     debit(ledger, open, Account::Deposits, record.amount_atomic)?;
     if record.threshold_atomic > 0 {
-        terms::replace_threshold(ledger, miner, record.threshold_atomic, 0)?;
+        miner_settings::replace_threshold(ledger, miner, record.threshold_atomic, 0)?;
     }
     ledger.delete(key::opening_balance(miner));
     Ok(Some(record.amount_atomic))

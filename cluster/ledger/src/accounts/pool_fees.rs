@@ -6,18 +6,18 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use crate::arithmetic::{WHOLE_BPS, basis_points, take};
+use crate::arithmetic::{WHOLE_BPS, basis_points, subtract};
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, check_short_address, invalid};
 use crate::command::{Account, MoveFunds, PayFeeRecipients, Settings, WithdrawFees};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::day_of;
 use crate::journal::Subject;
 use crate::payouts::fee_budget::SOURCES;
 use crate::payouts::{moved, recovery};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::settings::is_fee_borne_by_pool;
-use crate::stop::Stop;
+use crate::settings::pool_pays_network_fee;
 use crate::{Outcome, Rejection, key};
 
 const RECIPIENTS_MAX: usize = 16;
@@ -70,19 +70,19 @@ pub(crate) fn pay_recipients(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     _: &PayFeeRecipients,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     if !ledger.view().are_fee_recipients_due(ledger.time_ms)? {
         return Ok(Outcome::Done);
     }
     let available_atomic = ledger.view().pool_fees()?.available_atomic;
     ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
-    let mut left_atomic = available_atomic;
+    let mut remaining_atomic = available_atomic;
     for (address, share_bps) in &settings.fee_recipients_bps {
         let amount_atomic = basis_points(available_atomic, *share_bps);
         let moved_atomic =
-            moved::take_share(ledger, Account::FeesPplns, amount_atomic, left_atomic)?;
+            moved::take_share(ledger, Account::FeesPplns, amount_atomic, remaining_atomic)?;
         credit(ledger, address, amount_atomic, moved_atomic)?;
-        left_atomic = take(left_atomic, amount_atomic, "available fees")?;
+        remaining_atomic = subtract(remaining_atomic, amount_atomic, "available fees")?;
     }
     let next_day = day_of(ledger.time_ms) + 1;
     ledger.change(key::fee_payments(), |payments| {
@@ -96,7 +96,7 @@ pub(crate) fn withdraw(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     command: &WithdrawFees,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     check_address(ledger, "miner", &command.miner)?;
     check_payable(settings, "miner", &command.miner)?;
@@ -142,22 +142,22 @@ fn credit(
     address: &str,
     amount_atomic: u64,
     moved_atomic: u64,
-) -> Result<Vec<(Account, u64)>, Stop> {
+) -> Result<Vec<(Account, u64)>, CommandError> {
     let mut parts = Vec::new();
     if amount_atomic == 0 {
         return Ok(parts);
     }
     let mut open = ledger.open_miner(address)?;
-    let mut left_atomic = amount_atomic;
+    let mut remaining_atomic = amount_atomic;
     for source in SOURCES {
-        let part_atomic = ledger.account(source)?.min(left_atomic);
+        let part_atomic = ledger.account(source)?.min(remaining_atomic);
         if part_atomic > 0 {
-            ledger.transfer_of(&mut open, source, Account::Mature, part_atomic)?;
+            ledger.transfer_for(&mut open, source, Account::Mature, part_atomic)?;
             parts.push((source, part_atomic));
-            left_atomic -= part_atomic;
+            remaining_atomic -= part_atomic;
         }
     }
-    take(0, left_atomic, "pool fees")?;
+    subtract(0, remaining_atomic, "pool fees")?;
     moved::mark(&mut open.miner, moved_atomic);
     recovery::offset(ledger, &mut open, amount_atomic)?;
     ledger.close_miner(open)?;
@@ -191,18 +191,18 @@ impl LedgerView<'_> {
 
     fn network_fee_float_atomic(&self) -> ViewResult<u64> {
         let settings = self.settings()?.unwrap_or_default();
-        if !is_fee_borne_by_pool(&settings) {
+        if !pool_pays_network_fee(&settings) {
             return Ok(0);
         }
         let recent = key::payouts_below(None);
-        let budgets = self
-            .page_back(recent, RETAINED_PAYOUTS, |_, payout| Ok(payout.pool_fee_budget_atomic))?;
+        let budgets =
+            self.page_rev(recent, RETAINED_PAYOUTS, |_, payout| Ok(payout.pool_fee_budget_atomic))?;
         let sum_atomic = budgets.into_iter().fold(0, u64::saturating_add);
         // One whole coin, the default coin's minimum, can be months of fees in a more valuable coin.
-        let least_atomic = match self.coin_id().is_default() {
+        let min_atomic = match self.coin_id().is_default() {
             true => self.currency()?.one_atomic(),
             false => settings.payout_threshold_atomic,
         };
-        Ok(sum_atomic.max(least_atomic))
+        Ok(sum_atomic.max(min_atomic))
     }
 }

@@ -10,50 +10,53 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{Account, MoveFunds, ReverseMove};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::reclaim::reclaim;
 use crate::journal::Subject;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::{Outcome, key};
 
 /// Transfers the same amount back. If a miner has already been paid that amount, it becomes debt.
-pub(crate) fn reverse(books: &mut Draft<'_>, command: &ReverseMove) -> Result<Outcome, Stop> {
+pub(crate) fn reverse(
+    draft: &mut Draft<'_>,
+    command: &ReverseMove,
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let index = command.index;
-    let recorded = books.get_or_default(&key::audit(index))?;
+    let recorded = draft.get_or_default(&key::audit(index))?;
     let Some(Change::FundsMoved(original)) = recorded.change else {
         return Err(invalid("index", format!("log entry {index} is not a funds transfer")).into());
     };
-    if let Some(at) = books.view().reversal_of(index)? {
+    if let Some(at) = draft.view().reversal_of(index)? {
         let problem = format!("transfer {index} was already reversed at log index {at}");
         return Err(invalid("index", problem).into());
     }
-    books.begin_entry(EntryKind::FundsMoved, Subject::Pool, &command.reason);
+    draft.begin_entry(EntryKind::FundsMoved, Subject::Pool, &command.reason);
     if original.to() == Account::Bonus {
-        reclaim(books, index, recorded.time_ms, original.amount_atomic)?;
+        reclaim(draft, index, recorded.time_ms, original.amount_atomic)?;
     }
-    move_back(books, command, original)?;
+    move_back(draft, command, original)?;
     // A fee withdrawal consists of one transfer from each debited account.
     for further in recorded.more {
         if let Some(Change::FundsMoved(original)) = further.change {
-            move_back(books, command, original)?;
+            move_back(draft, command, original)?;
         }
     }
-    let number = books.entry.index;
-    books.put(key::reversal(index), &row::Reference { number });
+    let number = draft.entry.index;
+    draft.put(key::reversal(index), &row::Reference { number });
     Ok(Outcome::Done)
 }
 
 fn move_back(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ReverseMove,
     original: MoveFunds,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let opposite =
         MoveFunds { from: original.to, to: original.from, allows_debt: true, ..original.clone() };
-    transfer(books, &opposite)?;
+    transfer(draft, &opposite)?;
     let reversed = row::MoveReversed { index: command.index, original: Some(original) };
-    audit(books, &command.reason, Change::MoveReversed(reversed))?;
+    audit(draft, &command.reason, Change::MoveReversed(reversed))?;
     Ok(())
 }
 

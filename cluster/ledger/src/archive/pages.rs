@@ -123,13 +123,13 @@ impl Source<'_> {
     }
 
     /// Returns the value of the first column at which to resume.
-    fn first(&self, least: u64) -> u64 {
-        number_at(self.after, 0).max(least)
+    fn first(&self, min: u64) -> u64 {
+        number_at(self.after, 0).max(min)
     }
 
     /// Returns the number that follows `prefix` in the previous page's last key, or 0 if that key
     /// has a different prefix.
-    fn continued(&self, prefix: &[u64]) -> u64 {
+    fn resume_after(&self, prefix: &[u64]) -> u64 {
         let is_same = |(column, number): (usize, &u64)| number_at(self.after, column) == *number;
         match prefix.iter().enumerate().all(is_same) {
             true => number_at(self.after, prefix.len()),
@@ -159,7 +159,7 @@ impl Source<'_> {
     fn lines(&self, page: &mut Page<'_>) -> Result<()> {
         self.each(page, self.entry_range(), |page, _, entry| {
             let (index, kind) = (entry.index, kind_number(entry.kind()));
-            let lines = key::journal_lines(index, entry.kind(), self.continued(&[index, kind]));
+            let lines = key::journal_lines(index, entry.kind(), self.resume_after(&[index, kind]));
             self.each(page, lines, |page, key, line| {
                 let number = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;
                 let miner = self.view.address_of(number)?;
@@ -194,7 +194,7 @@ impl Source<'_> {
             if settled_in(self.range, &found).is_none() {
                 return Ok(());
             }
-            let last = self.continued(&[found.number]);
+            let last = self.resume_after(&[found.number]);
             weights::each_weight(self.view.state, found.number, |(number, weight)| {
                 if number > last && page.flow().is_continue() {
                     let miner = Text(self.view.address_of(number)?);
@@ -208,22 +208,22 @@ impl Source<'_> {
 
     fn payouts(&self, page: &mut Page<'_>) -> Result<()> {
         let end_ms = start_ms(self.range.end_day);
-        self.each(page, self.payout_range(), |page, _, made| {
-            let (status, tx_hash) = match &made.end {
+        self.each(page, self.payout_range(), |page, _, record| {
+            let (status, tx_hash) = match &record.end {
                 Some(payout::End::Confirmed(end)) if end.confirmed_at_ms < end_ms => {
                     ("confirmed", hex(&end.tx_hash))
                 }
                 Some(payout::End::Released(_)) => ("released", String::new()),
                 _ => ("abandoned", String::new()),
             };
-            for (payee, position) in made.payees.into_iter().zip(0..) {
+            for (payee, position) in record.payees.into_iter().zip(0..) {
                 page.offer(vec![
-                    Unsigned(made.id),
+                    Unsigned(record.id),
                     Unsigned(position),
                     Text(payee.address),
                     Unsigned(payee.debit_atomic),
                     Unsigned(payee.transfer_atomic),
-                    Unsigned(made.reserved_at_ms),
+                    Unsigned(record.reserved_at_ms),
                     Text(status.to_owned()),
                     Text(tx_hash.clone()),
                 ]);
@@ -233,10 +233,10 @@ impl Source<'_> {
     }
 
     fn transactions(&self, page: &mut Page<'_>) -> Result<()> {
-        self.each(page, self.payout_range(), |page, _, made| {
-            self.each(page, key::variants(made.id), |page, key, variant| {
+        self.each(page, self.payout_range(), |page, _, record| {
+            self.each(page, key::variants(record.id), |page, key, variant| {
                 page.offer(vec![
-                    Unsigned(made.id),
+                    Unsigned(record.id),
                     Unsigned(key::number_at_end(key).ok_or_else(|| damaged("variant"))?),
                     Text(hex(&variant.tx_hash)),
                     Unsigned(variant.fee_atomic),
@@ -261,8 +261,8 @@ impl Source<'_> {
                 let miner = String::new();
                 rows.push((miner, tier.hashrate_min, tier.days_min, tier.rebate_bps));
             }
-            let by_hand = rules.address_rebates_bps.into_iter();
-            rows.extend(by_hand.map(|(miner, rebate_bps)| (miner, 0, 0, rebate_bps)));
+            let manual = rules.address_rebates_bps.into_iter();
+            rows.extend(manual.map(|(miner, rebate_bps)| (miner, 0, 0, rebate_bps)));
             for ((miner, hashrate, days, rebate_bps), position) in rows.into_iter().zip(0..) {
                 page.offer(vec![
                     Unsigned(audit.index),
@@ -294,10 +294,10 @@ impl Source<'_> {
     }
 
     fn statement(&self, page: &mut Page<'_>, number: u64, miner: &str) -> Result<()> {
-        let first = self.continued(&[number]).max(self.range.first_index);
+        let first = self.resume_after(&[number]).max(self.range.first_index);
         let indexes = first..self.range.end_index;
-        self.view.each_stored_line(number, indexes, |place, line| {
-            let key = [number, place.0, kind_number(place.1)];
+        self.view.each_stored_line(number, indexes, |position, line| {
+            let key = [number, position.0, kind_number(position.1)];
             page.offer(line_row(key, miner.to_owned(), &line)?);
             Ok(page.flow())
         })

@@ -14,18 +14,18 @@ use crate::Outcome;
 use crate::check::invalid;
 use crate::command::{Account, PruneSegment, SegmentRange};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::start_ms;
 use crate::key::{self, Range};
 use crate::record::{damaged, keys, text};
 use crate::series::step::{Owner, Step};
 use crate::series::{merge, start_of};
-use crate::stop::Stop;
 
 /// Number of records after which a step ends. A block's weights, a payout, and one month of a miner
 /// or worker are never split across steps.
 pub const RECORDS_PER_STEP: usize = 1_024;
 
-pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outcome, Stop> {
+pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outcome, CommandError> {
     let mut segment = find(draft, command.number, &command.hash)?;
     let range = segment.range.unwrap_or_default();
     let mut head = draft.get_or_default(&key::archive_head())?;
@@ -69,7 +69,7 @@ struct Pruner<'d, 'a> {
 
 impl Pruner<'_, '_> {
     /// Prunes the next item of the current phase, or starts the next phase.
-    fn advance(&mut self) -> Result<(), Stop> {
+    fn advance(&mut self) -> Result<(), CommandError> {
         let (has_more, next_phase, first) = match self.head.phase() {
             PrunePhase::Journal => (self.entry()?, PrunePhase::Weights, self.range.first_block),
             PrunePhase::Weights => (self.block()?, PrunePhase::Payouts, self.range.first_payout),
@@ -88,7 +88,7 @@ impl Pruner<'_, '_> {
         &mut self,
         miner: u64,
         change: impl FnOnce(&mut row::MinerSummary),
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         let key = key::miner_summary(miner, self.range.number);
         self.draft.change(key, |summary| {
             change(summary);
@@ -97,7 +97,7 @@ impl Pruner<'_, '_> {
     }
 
     /// Deletes a range and returns the number of deleted records.
-    fn delete<R>(&mut self, range: Range<R>) -> Result<usize, Stop> {
+    fn delete<R>(&mut self, range: Range<R>) -> Result<usize, CommandError> {
         let found = keys(self.draft.state(), range, usize::MAX)?;
         let count = found.len();
         found.into_iter().for_each(|key| self.draft.delete(key));
@@ -106,7 +106,7 @@ impl Pruner<'_, '_> {
     }
 
     /// Index keys by block and by payout are kept, as are the block and the payout themselves.
-    fn entry(&mut self) -> Result<bool, Stop> {
+    fn entry(&mut self) -> Result<bool, CommandError> {
         let entries = key::journal_entries_between(self.head.next, self.range.end_index);
         let entries = self.draft.view().page(entries, 2, |_, entry| Ok(entry))?;
         let Some(entry) = entries.first() else {
@@ -135,7 +135,7 @@ impl Pruner<'_, '_> {
     }
 
     /// Returns whether the entry has no lines left.
-    fn lines(&mut self, entry: &row::JournalEntry) -> Result<bool, Stop> {
+    fn lines(&mut self, entry: &row::JournalEntry) -> Result<bool, CommandError> {
         let (index, kind) = (entry.index, entry.kind());
         let limit = RECORDS_PER_STEP - self.records;
         let lines = key::journal_lines(index, kind, self.head.last_miner);
@@ -157,7 +157,7 @@ impl Pruner<'_, '_> {
         Ok(lines.len() < limit)
     }
 
-    fn block(&mut self) -> Result<bool, Stop> {
+    fn block(&mut self) -> Result<bool, CommandError> {
         let number = self.head.next;
         if number >= self.range.end_block {
             return Ok(false);
@@ -175,19 +175,19 @@ impl Pruner<'_, '_> {
 
     /// Transaction hashes are kept so that no transaction is recorded twice. An abandoned payout is
     /// kept in full, because its payees are charged if it executes after all.
-    fn payout(&mut self) -> Result<bool, Stop> {
+    fn payout(&mut self) -> Result<bool, CommandError> {
         let id = self.head.next;
         if id >= self.range.end_payout {
             return Ok(false);
         }
         self.head.next += 1;
-        let mut made = self.draft.get_or_default(&key::payout(id))?;
-        if matches!(made.end, None | Some(payout::End::Abandoned(_))) {
+        let mut record = self.draft.get_or_default(&key::payout(id))?;
+        if matches!(record.end, None | Some(payout::End::Abandoned(_))) {
             return Ok(true);
         }
         let mut pruned =
             row::PayeeSummary { segment: self.range.number, ..row::PayeeSummary::default() };
-        for payee in std::mem::take(&mut made.payees) {
+        for payee in std::mem::take(&mut record.payees) {
             pruned.payees += 1;
             pruned.debit_atomic = pruned.debit_atomic.saturating_add(payee.debit_atomic);
             pruned.transfer_atomic = pruned.transfer_atomic.saturating_add(payee.transfer_atomic);
@@ -196,20 +196,20 @@ impl Pruner<'_, '_> {
             self.draft.delete(key::miner_payout(&payee.address, id));
             self.records += 1;
         }
-        for number in 0..made.variants {
+        for number in 0..record.variants {
             self.draft.change(key::variant(id, number.into()), |it| {
                 it.tx.clear();
                 Ok(())
             })?;
             self.records += 1;
         }
-        made.pruned = Some(pruned);
-        self.draft.put(key::payout(id), &made);
+        record.pruned = Some(pruned);
+        self.draft.put(key::payout(id), &record);
         Ok(true)
     }
 
     /// Prunes the next worker of a miner, or the miner itself after its last worker.
-    fn miner(&mut self) -> Result<bool, Stop> {
+    fn miner(&mut self) -> Result<bool, CommandError> {
         let number = self.head.next;
         let Some(row::MinerNumber { address }) = self.draft.get(&key::miner_number(number))? else {
             return Ok(false);
@@ -243,7 +243,7 @@ impl Pruner<'_, '_> {
         miner: u64,
         owner: Owner<'_>,
         running: &mut Option<row::RunningSpan>,
-    ) -> Result<bool, Stop> {
+    ) -> Result<bool, CommandError> {
         let end_ms = start_ms(self.range.end_day);
         let before = |step: Step| key::spans_between(owner, step, 0, step.number_at(end_ms));
         let view = self.draft.view();
@@ -265,7 +265,7 @@ impl Pruner<'_, '_> {
         Ok(is_taken)
     }
 
-    fn credits(&mut self, miner: u64) -> Result<(), Stop> {
+    fn credits(&mut self, miner: u64) -> Result<(), CommandError> {
         let credits = key::credits_between(miner, self.range.first_day, self.range.end_day);
         let credits = self.draft.view().page(credits, usize::MAX, |_, it| Ok(it))?;
         for credit in &credits {

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use raftpool_proto::ledger::{self as row, EntryKind, PrunePhase};
 
-use super::rows::{self, Cells, kind_number, number_at, place_at};
+use super::rows::{self, Cells, entry_id_at, kind_number, number_at};
 use super::table::Value::{Text, Unsigned};
 use super::table::{Row, Table, Value};
 use super::view::Segment;
@@ -20,7 +20,7 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
-use crate::view::{EntryPlace, SPANS_MAX, SeriesQuery, Span};
+use crate::view::{JournalEntryId, SPANS_MAX, SeriesQuery, Span};
 use crate::{StateError, key};
 
 impl LedgerView<'_> {
@@ -51,7 +51,7 @@ impl LedgerView<'_> {
         };
         let mut result = Ok(Continue(()));
         let scanned = archive.scan(file, table, start, &mut |row| {
-            if !table.fits(&row) {
+            if !table.matches_schema(&row) {
                 result = Err(failed("a row has unexpected columns".into()));
             } else if row.get(..fixed) != start.get(..fixed) {
                 return Break(());
@@ -108,7 +108,7 @@ impl LedgerView<'_> {
         if head.phase() != PrunePhase::Done {
             numbers.push(head.boundary.unwrap_or_default().number);
         }
-        let summaries = self.page_back(key::summaries_of(miner), usize::MAX, |key, it| {
+        let summaries = self.page_rev(key::summaries_of(miner), usize::MAX, |key, it| {
             Ok(key::number_at_end(key).filter(|_| count(&it) > 0))
         })?;
         numbers.extend(summaries.into_iter().flatten());
@@ -146,11 +146,11 @@ impl LedgerView<'_> {
     }
 
     /// Returns the entries with the given IDs, in the same order.
-    pub(crate) fn entries_at(&self, places: &[EntryPlace]) -> Result<Vec<row::JournalEntry>> {
+    pub(crate) fn entries_at(&self, ids: &[JournalEntryId]) -> Result<Vec<row::JournalEntry>> {
         let end_index = self.boundary()?.end_index;
-        let old = places.iter().filter(|(index, _)| *index < end_index);
-        let mut old: BTreeMap<EntryPlace, Option<row::JournalEntry>> =
-            old.map(|place| (*place, None)).collect();
+        let old = ids.iter().filter(|(index, _)| *index < end_index);
+        let mut old: BTreeMap<JournalEntryId, Option<row::JournalEntry>> =
+            old.map(|id| (*id, None)).collect();
         let segments = match old.is_empty() {
             true => Vec::new(),
             false => self.archived_segments()?,
@@ -161,27 +161,27 @@ impl LedgerView<'_> {
             let Some(first) = wanted.next() else { continue };
             let last = wanted.next_back().unwrap_or(first);
             self.scan_archive(&segment, Table::Entries, (&[Unsigned(first)], 0), |row| {
-                let place = place_at(&row, 0)?;
-                if let Some(found) = old.get_mut(&place) {
+                let id = entry_id_at(&row, 0)?;
+                if let Some(found) = old.get_mut(&id) {
                     *found = Some(rows::read_entry(row)?);
                 }
-                Ok(flow(place.0 <= last))
+                Ok(flow(id.0 <= last))
             })?;
         }
-        let entry = |place: &EntryPlace| -> Result<row::JournalEntry> {
-            let entry = match old.remove(place) {
+        let entry = |id: &JournalEntryId| -> Result<row::JournalEntry> {
+            let entry = match old.remove(id) {
                 Some(archived) => archived,
-                None => self.load(key::journal_entry(place.0, place.1))?,
+                None => self.load(key::journal_entry(id.0, id.1))?,
             };
             entry.ok_or_else(|| damaged("entry"))
         };
-        places.iter().map(entry).collect()
+        ids.iter().map(entry).collect()
     }
 
     /// Returns the lines of an entry with their miner numbers, starting after miner number `after`.
     pub(crate) fn lines_of(
         &self,
-        (index, kind): EntryPlace,
+        (index, kind): JournalEntryId,
         after: u64,
         limit: usize,
     ) -> Result<Vec<(u64, row::JournalLine)>> {
@@ -280,7 +280,7 @@ impl LedgerView<'_> {
     }
 
     /// Returns the series of a miner or worker, including archived days.
-    pub(crate) fn whole_series(
+    pub(crate) fn series_with_archive(
         &self,
         owner: Owner<'_>,
         running: Option<row::RunningSpan>,

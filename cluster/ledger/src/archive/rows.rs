@@ -10,8 +10,8 @@ use super::table::{Row, Value};
 use crate::command::Account;
 use crate::incentives::{day_of, start_ms};
 use crate::reader::Result;
-use crate::record::{damaged, wide, wide_bytes};
-use crate::view::{EntryPlace, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
+use crate::record::{damaged, decode_u128, encode_u128};
+use crate::view::{JournalEntryId, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
 
 static ACCOUNTS: LazyLock<Vec<Account>> = LazyLock::new(|| accounts().collect());
 
@@ -33,7 +33,7 @@ impl Cells {
         }
     }
 
-    fn small(&mut self) -> u32 {
+    fn unsigned_u32(&mut self) -> u32 {
         u32::try_from(self.unsigned()).unwrap_or(u32::MAX)
     }
 
@@ -75,7 +75,7 @@ pub(super) fn kind_number(kind: EntryKind) -> u64 {
 }
 
 /// Reads the log index from `column` and the entry kind from the next column.
-pub(super) fn place_at(row: &[Value], column: usize) -> Result<EntryPlace> {
+pub(super) fn entry_id_at(row: &[Value], column: usize) -> Result<JournalEntryId> {
     let number = i32::try_from(number_at(row, column + 1)).ok();
     let kind = number.and_then(|number| EntryKind::try_from(number).ok());
     let kind = kind.ok_or_else(|| damaged("archived journal entry"))?;
@@ -106,7 +106,7 @@ pub(super) fn entry_row(entry: &row::JournalEntry) -> Row {
 }
 
 pub(super) fn read_entry(row: Row) -> Result<row::JournalEntry> {
-    let (index, kind) = place_at(&row, 0)?;
+    let (index, kind) = entry_id_at(&row, 0)?;
     let mut cells = Cells::after(row, 3);
     Ok(row::JournalEntry {
         index,
@@ -129,7 +129,7 @@ pub(super) fn line_row(key: [u64; 3], miner: String, line: &row::JournalLine) ->
     row.extend([
         Text(miner),
         Unsigned(line.shares),
-        Wide(wide(&line.score)?),
+        Wide(decode_u128(&line.score)?),
         Unsigned(line.fee_atomic),
     ]);
     push_amounts(&mut row, &MINERS_ACCOUNTS, &line.amounts);
@@ -140,7 +140,7 @@ pub(super) fn read_line(row: Row) -> row::JournalLine {
     let mut cells = Cells::after(row, 4);
     row::JournalLine {
         shares: cells.unsigned(),
-        score: wide_bytes(cells.wide()),
+        score: encode_u128(cells.wide()),
         fee_atomic: cells.unsigned(),
         amounts: cells.amounts(&MINERS_ACCOUNTS),
     }
@@ -207,10 +207,10 @@ pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
         day,
         fee_atomic: cells.unsigned(),
         set_aside_atomic: cells.unsigned(),
-        addresses: cells.small(),
+        addresses: cells.unsigned_u32(),
         hashrate: cells.unsigned(),
-        loyal_days: cells.small(),
-        rebate_bps: cells.small(),
+        loyal_days: cells.unsigned_u32(),
+        rebate_bps: cells.unsigned_u32(),
         rebate_atomic: cells.unsigned(),
         to_referrer_atomic: cells.unsigned(),
         to_pot_atomic: cells.unsigned(),

@@ -7,17 +7,17 @@ use super::table::Table;
 use crate::check::{check_hash, invalid};
 use crate::command::{ArchiveFile, DiscardSegment, SealSegment, StoreSegment};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::day_of;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, key};
 
 const NAME_BYTES_MAX: usize = 255;
 const NODES_MAX: usize = 64;
 
-pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outcome, Stop> {
+pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outcome, CommandError> {
     let number = command.range.unwrap_or_default().number;
     if let Some(known) = draft.get(&key::segment(number))? {
-        return match known.hash == chained(&known.previous_hash, command) {
+        return match known.hash == chain_hash(&known.previous_hash, command) {
             true => Ok(Outcome::Done),
             false => Err(invalid("files", format!("differ from those of segment {number}")).into()),
         };
@@ -30,7 +30,7 @@ pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outco
     let segment = row::Segment {
         range: command.range,
         files: command.files.clone(),
-        hash: chained(&previous_hash, command),
+        hash: chain_hash(&previous_hash, command),
         previous_hash,
         ..row::Segment::default()
     };
@@ -39,7 +39,10 @@ pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outco
 }
 
 /// The ledger cannot see the files, so it trusts the leader that they are durable.
-pub(crate) fn store(draft: &mut Draft<'_>, command: &StoreSegment) -> Result<Outcome, Stop> {
+pub(crate) fn store(
+    draft: &mut Draft<'_>,
+    command: &StoreSegment,
+) -> Result<Outcome, CommandError> {
     let mut segment = find(draft, command.number, &command.hash)?;
     if command.node_ids.len() > NODES_MAX || (command.node_ids.is_empty() && !command.is_remote) {
         let problem = format!("must name 1 to {NODES_MAX} nodes, unless the storage is remote");
@@ -54,7 +57,10 @@ pub(crate) fn store(draft: &mut Draft<'_>, command: &StoreSegment) -> Result<Out
     Ok(Outcome::Done)
 }
 
-pub(crate) fn discard(draft: &mut Draft<'_>, command: &DiscardSegment) -> Result<Outcome, Stop> {
+pub(crate) fn discard(
+    draft: &mut Draft<'_>,
+    command: &DiscardSegment,
+) -> Result<Outcome, CommandError> {
     let number = command.number;
     if draft.get(&key::segment(number))?.is_none() {
         return Ok(Outcome::Done);
@@ -69,7 +75,7 @@ pub(crate) fn discard(draft: &mut Draft<'_>, command: &DiscardSegment) -> Result
 
 /// Rejects a rewind to a time at which commands would change a sealed day. The daily run writes to
 /// the previous day.
-pub(crate) fn check_rewind(draft: &Draft<'_>, time_ms: u64) -> Result<(), Stop> {
+pub(crate) fn check_rewind(draft: &Draft<'_>, time_ms: u64) -> Result<(), CommandError> {
     match draft.view().newest_segment()? {
         Some(segment) if day_of(time_ms) <= segment.range.end_day => {
             let month = super::month_name(&segment.range);
@@ -81,14 +87,18 @@ pub(crate) fn check_rewind(draft: &Draft<'_>, time_ms: u64) -> Result<(), Stop> 
 }
 
 /// Returns the segment with this number and hash.
-pub(super) fn find(draft: &Draft<'_>, number: u64, hash: &[u8]) -> Result<row::Segment, Stop> {
+pub(super) fn find(
+    draft: &Draft<'_>,
+    number: u64,
+    hash: &[u8],
+) -> Result<row::Segment, CommandError> {
     let segment = draft.get(&key::segment(number))?;
     let missing = || invalid("hash", format!("no segment {number} has this hash")).into();
     segment.filter(|it| it.hash == hash).ok_or_else(missing)
 }
 
 /// Computes the hash of a segment from its content and its predecessor's hash.
-pub(super) fn chained(previous_hash: &[u8], content: &SealSegment) -> Vec<u8> {
+pub(super) fn chain_hash(previous_hash: &[u8], content: &SealSegment) -> Vec<u8> {
     let mut hasher = blake3::Hasher::new();
     hasher.update(previous_hash).update(&content.encode_to_vec());
     hasher.finalize().as_bytes().to_vec()

@@ -10,7 +10,7 @@ use crate::cluster::{
 };
 use crate::coin::CoinId;
 use crate::command::{ArchiveFile, Command};
-use crate::state::{Direction, Visit};
+use crate::state::{Direction, ScanVisitor};
 use crate::{Cluster, StateError, StateRead};
 
 /// An error from reading an archive file.
@@ -64,7 +64,7 @@ impl StateRead for ArchivedState<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         self.state.scan(start, end, direction, visit)
     }
@@ -82,7 +82,7 @@ impl ArchivedCluster {
     }
 
     /// Like [`Self::new`], but returns a trait object.
-    pub fn of(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
+    pub fn wrap(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
         Arc::new(Self::new(cluster, archive))
     }
 }

@@ -6,7 +6,7 @@ use std::ops::{ControlFlow, Range};
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::read::flow;
-use super::rows::{place_at, read_line};
+use super::rows::{entry_id_at, read_line};
 use super::table::Table;
 use super::table::Value::Unsigned;
 use super::view::Segment;
@@ -16,9 +16,9 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each_key};
 use crate::state::Direction;
-use crate::view::{EntryPlace, MINERS_ACCOUNTS};
+use crate::view::{JournalEntryId, MINERS_ACCOUNTS};
 
-type Line = (EntryPlace, row::JournalLine);
+type Line = (JournalEntryId, row::JournalLine);
 
 /// Totals of a miner's lines of one kind on one day.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -56,16 +56,16 @@ impl LedgerView<'_> {
         };
         let mut add = |entry: &row::JournalEntry, line: &row::JournalLine| {
             if (since_ms..before_ms).contains(&entry.time_ms) {
-                let place = (day_of(entry.time_ms), entry.kind());
-                days.entry(place).or_default().add(line);
+                let id = (day_of(entry.time_ms), entry.kind());
+                days.entry(id).or_default().add(line);
             }
         };
         for segment in self.segments_of(miner.number, |it| it.lines)? {
             let range = segment.range;
             if start_ms(range.first_day) < before_ms && since_ms < start_ms(range.end_day) {
                 let lines = self.newest_lines(&segment, miner.number, u64::MAX, usize::MAX)?;
-                let places = Vec::from_iter(lines.iter().map(|(place, _)| *place));
-                for (entry, (_, line)) in self.entries_at(&places)?.iter().zip(&lines) {
+                let ids = Vec::from_iter(lines.iter().map(|(id, _)| *id));
+                for (entry, (_, line)) in self.entries_at(&ids)?.iter().zip(&lines) {
                     add(entry, line);
                 }
             }
@@ -93,8 +93,8 @@ impl LedgerView<'_> {
             return Ok(lines);
         }
         let indexes = self.boundary()?.end_index..before;
-        self.scan_lines(miner, indexes, Direction::Descending, |place, line| {
-            lines.push((place, line));
+        self.scan_lines(miner, indexes, Direction::Descending, |id, line| {
+            lines.push((id, line));
             Ok(flow(lines.len() < limit))
         })?;
         if lines.len() == limit {
@@ -114,7 +114,7 @@ impl LedgerView<'_> {
         &self,
         miner: u64,
         indexes: Range<u64>,
-        visit: impl FnMut(EntryPlace, row::JournalLine) -> Result<ControlFlow<()>>,
+        visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         self.scan_lines(miner, indexes, Direction::Ascending, visit)
     }
@@ -124,7 +124,7 @@ impl LedgerView<'_> {
         miner: u64,
         indexes: Range<u64>,
         direction: Direction,
-        mut visit: impl FnMut(EntryPlace, row::JournalLine) -> Result<ControlFlow<()>>,
+        mut visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         let mut read = |mark: &[u8]| -> Result<ControlFlow<()>> {
             let (index, kind) = key::entry_at_end(mark).ok_or_else(|| damaged("statement key"))?;
@@ -151,12 +151,12 @@ impl LedgerView<'_> {
     ) -> Result<VecDeque<Line>> {
         let (mut lines, start) = (VecDeque::new(), [Unsigned(miner)]);
         self.scan_archive(segment, Table::Statements, (&start, 1), |row| {
-            let place = place_at(&row, 1)?;
-            if place.0 < before {
-                lines.push_front((place, read_line(row)));
+            let id = entry_id_at(&row, 1)?;
+            if id.0 < before {
+                lines.push_front((id, read_line(row)));
                 lines.truncate(limit);
             }
-            Ok(flow(place.0 < before))
+            Ok(flow(id.0 < before))
         })?;
         Ok(lines)
     }

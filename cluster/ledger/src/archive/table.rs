@@ -149,7 +149,7 @@ impl Table {
         self.definition().0
     }
 
-    pub fn of_name(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|table| table.name() == name)
     }
 
@@ -162,7 +162,7 @@ impl Table {
         self.definition().2
     }
 
-    pub fn fits(self, row: &[Value]) -> bool {
+    pub fn matches_schema(self, row: &[Value]) -> bool {
         let kinds = self.columns().iter().map(|column| column.kind);
         kinds.eq(row.iter().map(Value::kind))
     }
@@ -233,7 +233,7 @@ mod tests {
 
     /// A new account would either be lost in pruning or shift the columns of existing files.
     #[test]
-    fn the_amount_columns_are_the_accounts() {
+    fn amount_columns_match_accounts() {
         let amounts = |table: Table| {
             let signed = table.columns().iter().filter(|it| it.kind == Signed);
             Vec::from_iter(signed.map(|column| column.name))

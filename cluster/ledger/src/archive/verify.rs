@@ -3,7 +3,7 @@
 
 use raftpool_proto::ledger::{self as row, PrunePhase};
 
-use super::segments::chained;
+use super::segments::chain_hash;
 use super::view::{Segment, Stage};
 use crate::StateError;
 use crate::command::{SealSegment, SegmentRange};
@@ -30,12 +30,12 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
     let (mut number, mut hash) = (known, start.hash);
     let mut boundary = (verified, false);
     let (view, later) = (LedgerView::new(scan.state), key::segments_after(known));
-    for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::of(it)))? {
+    for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::from_row(it)))? {
         let range = segment.range;
         let content = SealSegment { range: Some(range), files: segment.files };
         let is_chained = range.number == number + 1
             && segment.previous_hash == hash
-            && segment.hash == chained(&hash, &content);
+            && segment.hash == chain_hash(&hash, &content);
         if !is_chained {
             let detail = format!("archive segment {} breaks the hash chain", range.number);
             scan.report("L10", detail);
@@ -46,9 +46,9 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
         (number, hash) = (range.number, segment.hash);
     }
     let is_pruning = head.phase() != PrunePhase::Done;
-    let kept = (head.boundary.unwrap_or_default(), is_pruning);
-    scan.check_equal("L10", || "archive boundary".into(), kept, boundary);
-    check_payees(scan, &verified, &kept.0)
+    let stored = (head.boundary.unwrap_or_default(), is_pruning);
+    scan.check_equal("L10", || "archive boundary".into(), stored, boundary);
+    check_payees(scan, &verified, &stored.0)
 }
 
 fn check_payees(

@@ -61,7 +61,7 @@ impl Segment {
         self.files.iter().find(|file| file.table == table.name())
     }
 
-    pub(super) fn of(segment: row::Segment) -> Self {
+    pub(super) fn from_row(segment: row::Segment) -> Self {
         Self {
             stage: match segment.stage() {
                 SegmentStage::Sealed => Stage::Sealed,
@@ -101,11 +101,11 @@ pub fn month_name(range: &SegmentRange) -> String {
 impl LedgerView<'_> {
     /// Returns all segments, oldest first.
     pub fn segments(&self) -> Result<Vec<Segment>> {
-        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::of(it)))
+        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::from_row(it)))
     }
 
     pub fn segment(&self, number: u64) -> Result<Option<Segment>> {
-        Ok(self.load(key::segment(number))?.map(Segment::of))
+        Ok(self.load(key::segment(number))?.map(Segment::from_row))
     }
 
     /// Returns the leader's next archiving action, or `None` if nothing is due.
@@ -133,16 +133,16 @@ impl LedgerView<'_> {
         };
         let days = key::spans_between(Owner::Pool, Step::Day, previous.end_day, u64::MAX);
         let first = keys(self.state, days, 1)?.pop();
-        let Some((_, day)) = first.and_then(|key| key.place()) else {
+        let Some((_, day)) = first.and_then(|key| key.step_and_number()) else {
             return Ok(None);
         };
-        let end_day = Period::around(BonusPeriod::Month, day).last_day + 1;
+        let end_day = Period::containing(BonusPeriod::Month, day).last_day + 1;
         let run = self.credit_run()?;
         if !self.is_expired(end_day)? || (run.phase != CreditPhase::Done && run.day < end_day) {
             return Ok(None);
         }
         let end_ms = start_ms(end_day);
-        let last = self.page_back(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
+        let last = self.page_rev(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
         let (first_block, first_payout) = (previous.end_block.max(1), previous.end_payout.max(1));
         Ok(Some(SegmentRange {
             number: previous.number + 1,
@@ -158,7 +158,7 @@ impl LedgerView<'_> {
     }
 
     pub(crate) fn newest_segment(&self) -> Result<Option<Segment>> {
-        let mut newest = self.page_back(key::segments(), 1, |_, it| Ok(Segment::of(it)))?;
+        let mut newest = self.page_rev(key::segments(), 1, |_, it| Ok(Segment::from_row(it)))?;
         Ok(newest.pop())
     }
 
@@ -194,8 +194,8 @@ impl LedgerView<'_> {
     /// Returns the ID of the first payout, from `first` onwards, that had not ended by `time_ms`.
     fn first_payout_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
         let (mut next, payouts) = (first, key::payouts_between(first, u64::MAX));
-        each(self.state, payouts, Direction::Ascending, |_, made| {
-            let ended_at_ms = match &made.end {
+        each(self.state, payouts, Direction::Ascending, |_, record| {
+            let ended_at_ms = match &record.end {
                 Some(payout::End::Confirmed(end)) => end.confirmed_at_ms,
                 Some(payout::End::Released(end)) => end.released_at_ms,
                 Some(payout::End::Abandoned(end)) => end.abandoned_at_ms,
@@ -204,7 +204,7 @@ impl LedgerView<'_> {
             if ended_at_ms >= time_ms {
                 return Ok(ControlFlow::Break(()));
             }
-            next = made.id + 1;
+            next = record.id + 1;
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(next)

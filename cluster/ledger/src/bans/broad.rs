@@ -8,15 +8,15 @@ use std::fmt;
 use raftpool_proto::ledger as row;
 use row::audit::Change;
 
-use super::{IpNetwork, check_expiry, note_change};
-use crate::arithmetic::take;
+use super::{IpNetwork, check_expiry, mark_changed};
+use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::command::{BanWorker, ImposeBan, LiftBroadBan};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::Key;
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, StateError, key};
 
 pub const BROAD_BANS_MAX: u64 = 1_000;
@@ -63,18 +63,18 @@ impl fmt::Display for BanTarget {
     }
 }
 
-pub(crate) fn impose(books: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, Stop> {
-    let target = check_target(books, &command.miner, &command.network)?;
+pub(crate) fn impose(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, CommandError> {
+    let target = check_target(draft, &command.miner, &command.network)?;
     check_reason(&command.reason)?;
-    check_expiry(books, command.until_ms)?;
+    check_expiry(draft, command.until_ms)?;
     if !command.worker.is_empty() {
-        return impose_on_worker(books, command);
+        return ban_worker(draft, command);
     }
-    remove_expired(books)?;
-    match books.get(&target.key())? {
-        Some(present) if present.until_ms >= command.until_ms => return Ok(Outcome::Done),
+    remove_expired(draft)?;
+    match draft.get(&target.key())? {
+        Some(existing) if existing.until_ms >= command.until_ms => return Ok(Outcome::Done),
         Some(_) => {}
-        None => count_one_more(books)?,
+        None => reserve_slot(draft)?,
     }
     let (miner, network) = target.fields();
     let record = row::Ban {
@@ -82,50 +82,50 @@ pub(crate) fn impose(books: &mut Draft<'_>, command: &ImposeBan) -> Result<Outco
         network,
         worker: String::new(),
         reason: command.reason.clone(),
-        since_ms: books.time_ms,
+        since_ms: draft.time_ms,
         until_ms: command.until_ms,
-        author: books.author.to_owned(),
+        author: draft.author.to_owned(),
     };
-    books.put(target.key(), &record);
-    note_change(books)?;
+    draft.put(target.key(), &record);
+    mark_changed(draft)?;
     let change = Change::BroadBanImposed(command.clone());
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
-pub(crate) fn lift(books: &mut Draft<'_>, command: &LiftBroadBan) -> Result<Outcome, Stop> {
-    let target = check_target(books, &command.miner, &command.network)?;
+pub(crate) fn lift(draft: &mut Draft<'_>, command: &LiftBroadBan) -> Result<Outcome, CommandError> {
+    let target = check_target(draft, &command.miner, &command.network)?;
     check_reason(&command.reason)?;
-    let present = books.get(&target.key())?;
-    if present.is_none_or(|ban| ban.until_ms <= books.time_ms) {
+    let existing = draft.get(&target.key())?;
+    if existing.is_none_or(|ban| ban.until_ms <= draft.time_ms) {
         return Err(Rejection::NoBroadBan(target.to_string()).into());
     }
-    remove(books, &target)?;
-    note_change(books)?;
+    remove(draft, &target)?;
+    mark_changed(draft)?;
     let change = Change::BroadBanLifted(command.clone());
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 /// Bans a worker as a node would, but also writes an audit entry.
-fn impose_on_worker(books: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, Stop> {
+fn ban_worker(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, CommandError> {
     let ban = BanWorker {
         miner: command.miner.clone(),
         worker: command.worker.clone(),
         reason: command.reason.clone(),
         until_ms: command.until_ms,
     };
-    let present = books.get(&key::ban(&ban.miner, &ban.worker))?;
-    if present.is_none_or(|present| present.until_ms < ban.until_ms) {
-        super::ban(books, &ban)?;
-        audit(books, &command.reason, Change::WorkerBanned(ban))?;
+    let existing = draft.get(&key::ban(&ban.miner, &ban.worker))?;
+    if existing.is_none_or(|existing| existing.until_ms < ban.until_ms) {
+        super::ban(draft, &ban)?;
+        audit(draft, &command.reason, Change::WorkerBanned(ban))?;
     }
     Ok(Outcome::Done)
 }
 
-fn check_target(books: &Draft<'_>, miner: &str, network: &str) -> Result<BanTarget, Stop> {
+fn check_target(draft: &Draft<'_>, miner: &str, network: &str) -> Result<BanTarget, CommandError> {
     if network.is_empty() {
-        check_address(books, "miner", miner)?;
+        check_address(draft, "miner", miner)?;
         return Ok(BanTarget::Address(miner.to_owned()));
     }
     if !miner.is_empty() {
@@ -136,31 +136,31 @@ fn check_target(books: &Draft<'_>, miner: &str, network: &str) -> Result<BanTarg
     Ok(BanTarget::Network(network))
 }
 
-fn count_one_more(books: &mut Draft<'_>) -> Result<(), Stop> {
-    books.change(key::bans_head(), |head| {
+fn reserve_slot(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    draft.change(key::bans_head(), |head| {
         if head.broad_count >= BROAD_BANS_MAX {
-            let places = BROAD_BANS_MAX;
-            return Err(Rejection::BansFull { places }.into());
+            let limit = BROAD_BANS_MAX;
+            return Err(Rejection::BansFull { limit }.into());
         }
         head.broad_count += 1;
         Ok(())
     })
 }
 
-fn remove_expired(books: &mut Draft<'_>) -> Result<(), Stop> {
-    let stored = books.view().stored_broad_bans()?;
+fn remove_expired(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let stored = draft.view().stored_broad_bans()?;
     for ban in stored {
-        if ban.until_ms <= books.time_ms {
-            remove(books, &ban.target)?;
+        if ban.until_ms <= draft.time_ms {
+            remove(draft, &ban.target)?;
         }
     }
     Ok(())
 }
 
-fn remove(books: &mut Draft<'_>, target: &BanTarget) -> Result<(), Stop> {
-    books.delete(target.key());
-    books.change(key::bans_head(), |head| {
-        head.broad_count = take(head.broad_count, 1, "number of broad bans")?;
+fn remove(draft: &mut Draft<'_>, target: &BanTarget) -> Result<(), CommandError> {
+    draft.delete(target.key());
+    draft.change(key::bans_head(), |head| {
+        head.broad_count = subtract(head.broad_count, 1, "number of broad bans")?;
         Ok(())
     })
 }

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_of_a_network_gives_the_same_text() {
+    fn network_notations_are_canonicalized() {
         for (typed, canonical) in [
             ("203.0.113.7", "203.0.113.7/32"),
             (" 203.0.113.7:51000 ", "203.0.113.7/32"),
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn an_implausible_network_is_rejected_with_the_cause() {
+    fn invalid_network_is_rejected_with_cause() {
         for (typed, cause) in [
             ("0.0.0.0/0", "too wide"),
             ("203.0.113.0/15", "too wide"),

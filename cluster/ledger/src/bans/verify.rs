@@ -8,10 +8,10 @@ use crate::{StateError, key};
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let head = scan.load(key::bans_head())?;
     let mut ends = BTreeSet::new();
-    let mut strays = Vec::new();
+    let mut misplaced = Vec::new();
     scan.each(key::bans_after(None), |key, ban| {
         if key != key::ban(&ban.miner, &ban.worker).as_bytes() {
-            strays.push(format!("{} of {}", ban.worker, ban.miner));
+            misplaced.push(format!("{} of {}", ban.worker, ban.miner));
         }
         let end = key::ban_end(ban.until_ms, &ban.miner, &ban.worker);
         ends.insert(end.into_bytes());
@@ -20,14 +20,14 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let mut broad_count = 0;
     scan.each(key::broad_bans(), |key, ban| {
         if key != key::broad_ban(&ban.network, &ban.miner).as_bytes() {
-            strays.push(format!("{}{}", ban.network, ban.miner));
+            misplaced.push(format!("{}{}", ban.network, ban.miner));
         }
         broad_count += 1;
         Ok(())
     })?;
-    let what = || "number of broad bans".into();
-    scan.check_equal("L10", what, head.broad_count, broad_count);
-    scan.check_equal("L10", || "bans stored under the wrong key".into(), Vec::new(), strays);
+    let label = || "number of broad bans".into();
+    scan.check_equal("L10", label, head.broad_count, broad_count);
+    scan.check_equal("L10", || "bans stored under the wrong key".into(), Vec::new(), misplaced);
     let count = u64::try_from(ends.len()).unwrap_or(u64::MAX);
     scan.check_equal("L10", || "number of bans".into(), head.count, count);
     let index = scan.keys(key::ban_ends())?;

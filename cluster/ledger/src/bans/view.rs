@@ -42,8 +42,8 @@ impl LedgerView<'_> {
     /// Returns the ban that applies to a worker at `now_ms`: its own or its address's, whichever
     /// expires later.
     pub fn ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
-        let of_address = self.broad_ban(&BanTarget::Address(address.to_owned()), now_ms)?;
-        let of_address = of_address.map(|ban| Ban {
+        let address_ban = self.broad_ban(&BanTarget::Address(address.to_owned()), now_ms)?;
+        let address_ban = address_ban.map(|ban| Ban {
             miner: address.to_owned(),
             worker: worker.to_owned(),
             reason: ban.reason,
@@ -52,7 +52,7 @@ impl LedgerView<'_> {
             author: ban.author,
         });
         let own = self.worker_ban(address, worker, now_ms)?;
-        Ok(own.into_iter().chain(of_address).max_by_key(|ban| ban.until_ms))
+        Ok(own.into_iter().chain(address_ban).max_by_key(|ban| ban.until_ms))
     }
 
     /// Returns the active ban of exactly this address or network.
@@ -115,7 +115,7 @@ impl LedgerView<'_> {
     }
 
     /// Returns the number of active worker bans.
-    pub fn bans_in_force(&self, now_ms: u64) -> Result<u64> {
+    pub fn active_ban_count(&self, now_ms: u64) -> Result<u64> {
         let time_ms = self.time_ms()?.max(now_ms);
         count(self.state, key::ban_ends_after(time_ms))
     }

@@ -22,7 +22,7 @@ struct Sums {
     undistributed: i128,
     unassigned_fee: i128,
     waiting: BTreeSet<Vec<u8>>,
-    misshared: Vec<u64>,
+    misdistributed: Vec<u64>,
 }
 
 impl Sums {
@@ -57,20 +57,20 @@ impl Sums {
                 self.settled += 1;
                 self.income += i128::from(settled.amount_atomic);
                 self.unassigned_fee += i128::from(settled.unassigned_fee_atomic);
-                let given = [
+                let allocated = [
                     settled.fee_atomic,
                     settled.reserve_atomic,
                     settled.distributed_atomic,
                     settled.rounding_atomic,
                 ];
-                let given: i128 = given.into_iter().map(i128::from).sum();
-                let left = i128::from(settled.amount_atomic) - given;
+                let allocated: i128 = allocated.into_iter().map(i128::from).sum();
+                let left = i128::from(settled.amount_atomic) - allocated;
                 if settled.next_miner > 0 {
                     self.undistributed += left;
                     let waiting = key::block_undistributed(block.number);
                     self.waiting.insert(waiting.into_bytes());
                 } else if left != 0 {
-                    self.misshared.push(block.number);
+                    self.misdistributed.push(block.number);
                 }
             }
         }
@@ -83,16 +83,16 @@ impl Sums {
             (Account::Immature, self.expected),
             (Account::Undistributed, self.undistributed),
         ] {
-            let kept = amount(accounts, account);
+            let stored = amount(accounts, account);
             scan.check_equal(
                 "L4",
                 || format!("{account:?} according to block records"),
-                kept,
+                stored,
                 found,
             );
         }
-        let what = || "incorrectly distributed blocks".into();
-        scan.check_equal("L4", what, &Vec::new(), &self.misshared);
+        let label = || "incorrectly distributed blocks".into();
+        scan.check_equal("L4", label, &Vec::new(), &self.misdistributed);
     }
 }
 
@@ -116,12 +116,12 @@ pub(crate) fn check(
         Ok(())
     })?;
     sums.check(scan, accounts);
-    for (what, kept, found) in [
+    for (label, stored, found) in [
         ("blocks", totals.blocks, sums.blocks),
         ("settled blocks", totals.blocks_settled, sums.settled),
         ("orphaned blocks", totals.blocks_orphaned, sums.orphaned),
     ] {
-        scan.check_equal("L10", || format!("number of {what}"), kept, found);
+        scan.check_equal("L10", || format!("number of {label}"), stored, found);
     }
     let mut maturing = BTreeSet::new();
     for block in &blocks {
@@ -129,8 +129,8 @@ pub(crate) fn check(
             maturing.insert(key::block_maturing(block.number).into_bytes());
         }
         let reference = scan.load(key::block_number(&block.hash))?;
-        let what = || "block number in the hash index".into();
-        scan.check_equal("L10", what, reference.number, block.number);
+        let label = || "block number in the hash index".into();
+        scan.check_equal("L10", label, reference.number, block.number);
         check_weights(scan, block, totals.blocks)?;
     }
     let index = scan.keys(key::blocks_maturing())?;
@@ -138,8 +138,8 @@ pub(crate) fn check(
         scan.report("L10", "the maturing block index does not match the block records".into());
     }
     let index = scan.keys(key::blocks_undistributed())?;
-    let what = || "blocks being distributed".into();
-    scan.check_equal("L10", what, index, sums.waiting);
+    let label = || "blocks being distributed".into();
+    scan.check_equal("L10", label, index, sums.waiting);
     Ok(sums.unassigned_fee)
 }
 
@@ -149,13 +149,13 @@ fn check_weights(scan: &mut Scan<'_>, block: &row::Block, newest: u64) -> Result
         found = found.saturating_add(weight);
         Ok(())
     })?;
-    let is_given_away = match &block.end {
+    let weights_dropped = match &block.end {
         Some(End::Orphaned(orphaned)) => !orphaned.keeps_weights,
         _ => false,
     };
     let is_old = is_done(block) && block.number + BLOCKS_KEPT <= newest;
     let is_gone = block.weights_segment > 0 || (is_old && !block.awaits_archive);
-    let expected = match is_given_away || is_gone {
+    let expected = match weights_dropped || is_gone {
         true => 0,
         false => weights::total(block)?,
     };

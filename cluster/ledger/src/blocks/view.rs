@@ -6,7 +6,7 @@ use row::block::End;
 use crate::command::Scheme;
 use crate::key::{self, Range};
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, hash, wide};
+use crate::record::{damaged, decode_u128, hash};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockStatus {
@@ -33,9 +33,7 @@ pub enum BlockStatus {
         settled_at_ms: u64,
     },
     /// Not part of the stable chain.
-    Orphaned {
-        reason: String,
-    },
+    Orphaned { reason: String },
 }
 
 /// A found block.
@@ -77,20 +75,20 @@ impl LedgerView<'_> {
     /// Returns blocks numbered below `before`, newest first.
     pub fn blocks(&self, before: Option<u64>, limit: usize) -> Result<Vec<Block>> {
         let range = key::blocks_below(before);
-        self.page_back(range, limit, |_, block| read_block(block))
+        self.page_rev(range, limit, |_, block| read_block(block))
     }
 
     /// Returns all blocks that are neither settled nor orphaned, oldest first.
     pub fn blocks_maturing(&self) -> Result<Vec<Block>> {
-        self.blocks_of(key::blocks_maturing())
+        self.indexed_blocks(key::blocks_maturing())
     }
 
     /// Returns the settled blocks that are not fully distributed, oldest first.
     pub fn blocks_undistributed(&self) -> Result<Vec<Block>> {
-        self.blocks_of(key::blocks_undistributed())
+        self.indexed_blocks(key::blocks_undistributed())
     }
 
-    fn blocks_of(&self, index: Range<row::Reference>) -> Result<Vec<Block>> {
+    fn indexed_blocks(&self, index: Range<row::Reference>) -> Result<Vec<Block>> {
         self.page(index, usize::MAX, |_, reference| {
             let block = self.load(key::block(reference.number))?;
             read_block(block.ok_or_else(|| damaged("indexed block"))?)
@@ -114,13 +112,13 @@ fn read_block(block: row::Block) -> Result<Block> {
         miner: block.miner,
         worker: block.worker,
         scheme,
-        network_difficulty: wide(&block.network_difficulty)?,
+        network_difficulty: decode_u128(&block.network_difficulty)?,
         found_at_ms: block.found_at_ms,
         heights_late: block.heights_late,
-        effort_score: wide(&block.effort_score)?,
+        effort_score: decode_u128(&block.effort_score)?,
         expected_atomic: block.expected_atomic,
         fee_bps: block.fee_bps,
-        weights_total: wide(&block.weights_total)?,
+        weights_total: decode_u128(&block.weights_total)?,
         is_reopened: block.is_reopened,
         status: match block.end {
             None => BlockStatus::Maturing,

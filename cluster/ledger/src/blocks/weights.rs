@@ -8,12 +8,12 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger as row;
 
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::invariant::broken;
-use crate::record::{damaged, each, keys, page, wide};
+use crate::record::{damaged, decode_u128, each, keys, page};
 use crate::state::Direction;
-use crate::stop::Stop;
 use crate::version::is_finalized;
-use crate::version::known::ARCHIVE_VERSION;
+use crate::version::supported::ARCHIVE_VERSION;
 use crate::{StateError, StateRead, key};
 
 /// Number of newer blocks for which an orphaned block's weights are kept. Before command version 10
@@ -32,43 +32,47 @@ pub(crate) type Weight = (u64, u128);
 ///
 /// If the window is empty, because all work so far was too small to count, the finder gets the only
 /// weight.
-pub(crate) fn freeze(books: &mut Draft<'_>, number: u64, finder: &str) -> Result<u128, Stop> {
+pub(crate) fn freeze(
+    draft: &mut Draft<'_>,
+    number: u64,
+    finder: &str,
+) -> Result<u128, CommandError> {
     let mut sums: Vec<Weight> = Vec::new();
     let mut total: u128 = 0;
-    each(books.state(), key::window_sums_after(None), Direction::Ascending, |key, sum| {
-        let score = wide(&sum.score)?;
+    each(draft.state(), key::window_sums_after(None), Direction::Ascending, |key, sum| {
+        let score = decode_u128(&sum.score)?;
         total = total.saturating_add(score);
         let miner = key::number_after_kind(key).ok_or_else(|| damaged("window sum"))?;
         sums.push((miner, score));
         Ok(ControlFlow::Continue(()))
     })?;
-    let window = books.get_or_default(&key::window())?;
-    let window_total = wide(&window.total_score)?;
+    let window = draft.get_or_default(&key::window())?;
+    let window_total = decode_u128(&window.total_score)?;
     if total != window_total {
         let detail = format!("miner scores sum to {total}, but the window total is {window_total}");
         return Err(broken("L8", detail).into());
     }
     if total == 0 {
         total = 1;
-        let finder = books.get_or_default(&key::miner(finder))?;
+        let finder = draft.get_or_default(&key::miner(finder))?;
         sums.push((finder.number, 1));
     }
-    store(books, number, &sums);
+    store(draft, number, &sums);
     Ok(total)
 }
 
 /// Copies the weights of block `from` to block `to`. Returns their total, which is 0 if `from` has
 /// none.
-pub(crate) fn copy(books: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, Stop> {
-    let weights = read(books.state(), from, 0, usize::MAX)?.concat();
-    store(books, to, &weights);
+pub(crate) fn copy(draft: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, CommandError> {
+    let weights = read(draft.state(), from, 0, usize::MAX)?.concat();
+    store(draft, to, &weights);
     Ok(weights.iter().map(|(_, weight)| weight).sum())
 }
 
-fn store(books: &mut Draft<'_>, number: u64, weights: &[Weight]) {
+fn store(draft: &mut Draft<'_>, number: u64, weights: &[Weight]) {
     for part in weights.chunks(MINERS_PER_STEP) {
         let first = part.first().map_or(0, |(miner, _)| *miner);
-        books.put(key::block_weights(number, first), &encode(part));
+        draft.put(key::block_weights(number, first), &encode(part));
     }
 }
 
@@ -148,10 +152,10 @@ impl FrozenWeights {
     }
 
     /// Returns a miner's weight, or 0 if it has none.
-    pub fn of(&self, miner_number: u64) -> u128 {
+    pub fn weight(&self, miner_number: u64) -> u128 {
         let (scores, _) = self.scores.as_chunks::<SCORE_BYTES>();
-        let place = self.miners.binary_search(&miner_number).ok();
-        let score = place.and_then(|place| scores.get(place));
+        let position = self.miners.binary_search(&miner_number).ok();
+        let score = position.and_then(|position| scores.get(position));
         score.map_or(0, |score| u128::from_be_bytes(*score))
     }
 }
@@ -170,32 +174,36 @@ pub(crate) fn around(
 }
 
 /// Returns a miner's weight, or 0 if it has none.
-pub(crate) fn of_miner(state: &dyn StateRead, number: u64, miner: u64) -> Result<u128, StateError> {
+pub(crate) fn miner_weight(
+    state: &dyn StateRead,
+    number: u64,
+    miner: u64,
+) -> Result<u128, StateError> {
     let found = around(state, number, miner)?;
-    Ok(found.map_or(0, |weights| weights.of(miner)))
+    Ok(found.map_or(0, |weights| weights.weight(miner)))
 }
 
 /// Deletes all weights of a block.
-pub(crate) fn forget(books: &mut Draft<'_>, number: u64) -> Result<(), Stop> {
-    books.delete_all(key::block_weights_from(number, 0))?;
+pub(crate) fn delete(draft: &mut Draft<'_>, number: u64) -> Result<(), CommandError> {
+    draft.delete_all(key::block_weights_from(number, 0))?;
     Ok(())
 }
 
 /// Deletes the weights of a final block that has [`BLOCKS_KEPT`] newer blocks, unless they prove a
 /// payment and will be archived.
-pub(crate) fn expire(books: &mut Draft<'_>, block: &row::Block) -> Result<(), Stop> {
+pub(crate) fn expire(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {
     let is_settled = matches!(block.end, Some(row::block::End::Settled(_)));
-    if !is_settled || !is_finalized(books, ARCHIVE_VERSION)? {
-        return forget(books, block.number);
+    if !is_settled || !is_finalized(draft, ARCHIVE_VERSION)? {
+        return delete(draft, block.number);
     }
-    if !keys(books.state(), key::block_weights_from(block.number, 0), 1)?.is_empty() {
+    if !keys(draft.state(), key::block_weights_from(block.number, 0), 1)?.is_empty() {
         let block = row::Block { awaits_archive: true, ..block.clone() };
-        books.put(key::block(block.number), &block);
+        draft.put(key::block(block.number), &block);
     }
     Ok(())
 }
 
 /// Returns the total weight stored in the block's record.
 pub(crate) fn total(block: &row::Block) -> Result<u128, StateError> {
-    wide(&block.weights_total)
+    decode_u128(&block.weights_total)
 }

@@ -18,7 +18,7 @@ pub struct CoinCluster {
 impl CoinCluster {
     /// Returns the handle for `coin`. `cluster` must be the unscoped handle, which addresses the
     /// default coin.
-    pub fn of(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
+    pub fn wrap(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
         match coin.is_default() {
             true => cluster,
             false => Arc::new(Self { cluster, coin }),

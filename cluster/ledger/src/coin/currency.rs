@@ -22,13 +22,13 @@ impl Currency {
         if text.is_empty() || text.len() > SYMBOL_BYTES_MAX || decimals > DECIMALS_MAX {
             return None;
         }
-        let (mut symbol, mut place) = ([0; SYMBOL_BYTES_MAX], 0);
-        while place < text.len() {
-            if !text[place].is_ascii_uppercase() && !text[place].is_ascii_digit() {
+        let (mut symbol, mut index) = ([0; SYMBOL_BYTES_MAX], 0);
+        while index < text.len() {
+            if !text[index].is_ascii_uppercase() && !text[index].is_ascii_digit() {
                 return None;
             }
-            symbol[place] = text[place];
-            place += 1;
+            symbol[index] = text[index];
+            index += 1;
         }
         Some(Self { symbol, decimals })
     }

@@ -4,9 +4,9 @@ use super::{Coin, CoinId, CoinParams, CoinState, Currency};
 use crate::check::invalid;
 use crate::command::{AddCoin, ChangeSettings, CoinDefinition, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::{Outcome, Rejection, key, settings};
 
@@ -17,7 +17,7 @@ pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
 const OPEN_PAYOUTS_LIMIT: u32 = 64;
 
 /// Adds a coin with its initial settings. Idempotent.
-pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, Stop> {
+pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, CommandError> {
     let definition = command.coin.clone().unwrap_or_default();
     let coin = check(&definition)?;
     let coins = draft.view().coins()?;
@@ -81,7 +81,7 @@ fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
         ),
         ("network_blocks_kept", definition.network_blocks_kept > 0, "above 0"),
     ];
-    if let Some((field, _, expected)) = rules.iter().find(|(_, holds, _)| !holds) {
+    if let Some((field, _, expected)) = rules.iter().find(|(_, is_valid, _)| !is_valid) {
         return Err(invalid(field, format!("must be {expected}")));
     }
     let problem = "must be 1 to 8 capital letters and digits, with at most 18 decimals";

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use super::CoinId;
 use crate::archive::Archive;
 use crate::key::{coin_of, is_per_coin, set_coin};
-use crate::state::{Changes, Direction, Visit};
+use crate::state::{Changes, Direction, ScanVisitor};
 use crate::{StateError, StateRead};
 
 /// The records of one coin, and the global records.
@@ -45,11 +45,11 @@ impl<'a> CoinState<'a> {
         if self.coin == self.base_coin || !is_per_coin(key) {
             return None;
         }
-        Some(exchange(self.base_coin, exchange(self.coin, coin_of(key))))
+        Some(swap_prefix(self.base_coin, swap_prefix(self.coin, coin_of(key))))
     }
 }
 
-fn exchange(coin: CoinId, prefix: CoinId) -> CoinId {
+fn swap_prefix(coin: CoinId, prefix: CoinId) -> CoinId {
     match prefix {
         CoinId::DEFAULT => coin,
         prefix if prefix == coin => CoinId::DEFAULT,
@@ -85,7 +85,7 @@ impl StateRead for CoinState<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         let Some(prefix) = self.base_prefix(start) else {
             return self.base.scan(start, end, direction, visit);

@@ -1,34 +1,35 @@
 //! Verifies that groups and worker choices refer to existing users, followed addresses and groups.
 
-use super::place_of;
+use super::group_position;
 use crate::record::count;
 use crate::scan::Scan;
 use crate::users::followed;
 use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let (mut with_groups, mut all_choices, mut wrong) = (0, 0, Vec::new());
+    let (mut with_groups, mut all_choices, mut invalid_users) = (0, 0, Vec::new());
     scan.each(key::users(), |_, user| {
         let groups = scan.load(key::groups(user.id))?.groups;
         with_groups += u64::from(!groups.is_empty());
         let mut prefixes = groups.iter().flat_map(|group| &group.prefixes);
-        let mut is_right =
+        let mut is_valid =
             prefixes.all(|each| each.miner.is_empty() || followed(&user, &each.miner).is_some());
         let mut choices = 0;
         for address in &user.addresses {
             scan.each(key::worker_choices(user.id, &address.miner), |_, choice| {
                 choices += 1;
-                is_right &= choice.group_id() == 0 || place_of(&groups, choice.group_id()).is_ok();
+                is_valid &=
+                    choice.group_id() == 0 || group_position(&groups, choice.group_id()).is_ok();
                 Ok(())
             })?;
         }
         all_choices += choices;
-        if !is_right || choices != user.worker_choices {
-            wrong.push(user.id);
+        if !is_valid || choices != user.worker_choices {
+            invalid_users.push(user.id);
         }
         Ok(())
     })?;
-    for id in wrong {
+    for id in invalid_users {
         scan.report("L10", format!("groups and workers of user {id} do not match the user record"));
     }
     let found =

@@ -19,7 +19,7 @@ pub struct UserWorker {
     pub worker: Worker,
     pub group_id: Option<u64>,
     /// Whether the group was assigned manually, overriding the prefixes.
-    pub is_placed: bool,
+    pub is_assigned: bool,
     /// The user's name for the worker.
     pub name: Option<String>,
     /// Whether the user has cleared the worker since its last share.
@@ -39,7 +39,7 @@ impl LedgerView<'_> {
         worker: &str,
     ) -> Result<Option<UserWorker>> {
         let worker = self.worker(miner, worker)?;
-        Ok(self.as_seen(user, miner, Vec::from_iter(worker))?.pop())
+        Ok(self.with_user_choices(user, miner, Vec::from_iter(worker))?.pop())
     }
 
     /// Returns the workers of an address, including cleared ones, ordered by name and starting
@@ -51,10 +51,15 @@ impl LedgerView<'_> {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<UserWorker>> {
-        self.as_seen(user, miner, self.workers(miner, after, limit)?)
+        self.with_user_choices(user, miner, self.workers(miner, after, limit)?)
     }
 
-    fn as_seen(&self, user: &User, miner: &str, workers: Vec<Worker>) -> Result<Vec<UserWorker>> {
+    fn with_user_choices(
+        &self,
+        user: &User,
+        miner: &str,
+        workers: Vec<Worker>,
+    ) -> Result<Vec<UserWorker>> {
         let (Some(first), Some(last)) = (workers.first(), workers.last()) else {
             return Ok(Vec::new());
         };
@@ -65,17 +70,17 @@ impl LedgerView<'_> {
         let mut choices: BTreeMap<String, WorkerChoice> = choices.into_iter().collect();
         let groups = self.groups(user.id)?;
         let cleared_ms = followed(user, miner).map_or(0, |address| address.cleared_before_ms);
-        let seen = |worker: Worker| {
+        let apply_choice = |worker: Worker| {
             let choice = choices.remove(&worker.name).unwrap_or_default();
             let group_id = choice.group_id.or_else(|| group_of(&groups, miner, &worker.name));
             UserWorker {
                 group_id: group_id.filter(|id| *id > 0),
-                is_placed: choice.group_id.is_some(),
+                is_assigned: choice.group_id.is_some(),
                 is_cleared: worker.last_share_ms < choice.cleared_before_ms.unwrap_or(cleared_ms),
                 name: Some(choice.name).filter(|name| !name.is_empty()),
                 worker,
             }
         };
-        Ok(workers.into_iter().map(seen).collect())
+        Ok(workers.into_iter().map(apply_choice).collect())
     }
 }

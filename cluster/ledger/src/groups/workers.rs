@@ -2,17 +2,17 @@
 
 use raftpool_proto::ledger::{self as row, User, WorkerChoice};
 
-use super::place_of;
+use super::group_position;
 use crate::Rejection;
 use crate::command::change_workers::Place;
 use crate::command::{ChangeWorkers, ClearWorkers, WorkerId};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::stop::Stop;
 use crate::users::addresses::{check_followed, coin_of};
 use crate::users::check::{check_count, check_label, check_total, require};
 use crate::users::followed;
-use crate::users::store::recounted;
+use crate::users::store::adjust_count;
 
 /// Maximum number of workers per change.
 pub const WORKERS_PER_CHANGE_MAX: usize = 1_000;
@@ -23,21 +23,21 @@ pub const CHOICES_PER_USER_MAX: u64 = 20_000;
 pub const CHOICES_MAX: u64 = 5_000_000;
 
 pub(crate) fn change(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     command: &ChangeWorkers,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     require(!command.workers.is_empty(), "workers", "must not be empty")?;
     check_count("workers per change", command.workers.len(), WORKERS_PER_CHANGE_MAX)?;
     check_label("name", command.name())?;
     if let Some(Place::GroupId(id @ 1..)) = command.place {
-        place_of(&books.view().groups(user.id)?, id)?;
+        group_position(&draft.view().groups(user.id)?, id)?;
     }
     let choices_before = user.worker_choices;
     for WorkerId { miner, worker } in &command.workers {
-        let last_share_ms = find(books, user, miner, worker)?.last_share_ms;
+        let last_share_ms = find(draft, user, miner, worker)?.last_share_ms;
         let key = key::worker_choice(user.id, miner, worker);
-        let before = books.get_or_default(&key)?;
+        let before = draft.get_or_default(&key)?;
         let mut choice = before.clone();
         match command.place {
             Some(Place::GroupId(id)) => choice.group_id = Some(id),
@@ -54,32 +54,35 @@ pub(crate) fn change(
             Some(false) => choice.cleared_before_ms = is_old().then_some(0),
             None => {}
         }
-        save(books, user, key, &before, &choice);
+        save(draft, user, key, &before, &choice);
     }
-    let what = "individually assigned or named workers per account";
-    check_total(what, user.worker_choices, CHOICES_PER_USER_MAX)?;
-    let all =
-        recounted(books.view().user_totals()?.worker_choices, choices_before, user.worker_choices);
+    let label = "individually assigned or named workers per account";
+    check_total(label, user.worker_choices, CHOICES_PER_USER_MAX)?;
+    let all = adjust_count(
+        draft.view().user_totals()?.worker_choices,
+        choices_before,
+        user.worker_choices,
+    );
     Ok(check_total("individually assigned or named workers in this pool", all, CHOICES_MAX)?)
 }
 
 /// Clears idle workers by storing one timestamp per address, regardless of the number of workers.
 pub(crate) fn clear(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     command: &ClearWorkers,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     if !command.miner.is_empty() {
         check_followed(user, &command.miner)?;
     }
-    let before_ms = command.silent_since_ms.min(books.time_ms);
-    for place in 0..user.addresses.len() {
-        let address = &mut user.addresses[place];
-        let is_of_coin = address.coin == books.coin.id.field();
-        if (command.miner.is_empty() && is_of_coin) || command.miner == address.miner {
+    let before_ms = command.silent_since_ms.min(draft.time_ms);
+    for index in 0..user.addresses.len() {
+        let address = &mut user.addresses[index];
+        let is_same_coin = address.coin == draft.coin.id.field();
+        if (command.miner.is_empty() && is_same_coin) || command.miner == address.miner {
             address.cleared_before_ms = before_ms;
             let miner = address.miner.clone();
-            change_all(books, user, &miner, |choice| {
+            change_all(draft, user, &miner, |choice| {
                 choice.cleared_before_ms.take_if(|own_ms| before_ms == 0 || *own_ms <= before_ms);
             })?;
         }
@@ -89,14 +92,14 @@ pub(crate) fn clear(
 
 /// Returns a worker of an address that the user follows.
 pub(crate) fn find(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     user: &User,
     miner: &str,
     worker: &str,
-) -> Result<row::Worker, Stop> {
+) -> Result<row::Worker, CommandError> {
     check_followed(user, miner)?;
-    let (coin, key) = (coin_of(books, user, miner), key::worker(miner, worker));
-    let found = books.view().in_coin(coin, |view| view.load(key))?;
+    let (coin, key) = (coin_of(draft, user, miner), key::worker(miner, worker));
+    let found = draft.view().in_coin(coin, |view| view.load(key))?;
     found.ok_or_else(|| {
         let (miner, worker) = (miner.to_owned(), worker.to_owned());
         Rejection::UnknownWorker { miner, worker }.into()
@@ -105,23 +108,23 @@ pub(crate) fn find(
 
 /// Applies `change` to every choice for the workers of an address.
 pub(super) fn change_all(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     miner: &str,
     change: impl Fn(&mut WorkerChoice),
-) -> Result<(), Stop> {
-    let read = |key: &[u8], choice: WorkerChoice| Ok((Key::of(key.to_vec()), choice));
+) -> Result<(), CommandError> {
+    let read = |key: &[u8], choice: WorkerChoice| Ok((Key::from_bytes(key.to_vec()), choice));
     let range = key::worker_choices(user.id, miner);
-    for (key, before) in books.view().page(range, usize::MAX, read)? {
+    for (key, before) in draft.view().page(range, usize::MAX, read)? {
         let mut choice = before.clone();
         change(&mut choice);
-        save(books, user, key, &before, &choice);
+        save(draft, user, key, &before, &choice);
     }
     Ok(())
 }
 
 fn save(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     key: Key<WorkerChoice>,
     before: &WorkerChoice,
@@ -131,9 +134,9 @@ fn save(
         return;
     }
     let records = |choice: &WorkerChoice| u64::from(*choice != WorkerChoice::default());
-    user.worker_choices = recounted(user.worker_choices, records(before), records(after));
+    user.worker_choices = adjust_count(user.worker_choices, records(before), records(after));
     match records(after) {
-        0 => books.delete(key),
-        _ => books.put(key, after),
+        0 => draft.delete(key),
+        _ => draft.put(key, after),
     }
 }

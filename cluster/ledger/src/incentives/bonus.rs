@@ -5,33 +5,36 @@ use raftpool_proto::ledger::{Bonus, BonusPart, CreditHead, EntryKind};
 
 use super::period::{Period, day_of};
 use super::rules::bonus_of;
-use super::standing::{Days, Member};
+use super::tier_metrics::{DailyWork, Member};
 use crate::arithmetic::{add, add_wide, share_of};
 use crate::check::invalid;
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::{moved, recovery};
-use crate::record::{damaged, wide, wide_bytes};
-use crate::stop::Stop;
-use crate::version::{has_corrections, is_finalized};
+use crate::record::{damaged, decode_u128, encode_u128};
+use crate::version::{has_correction_rules, is_finalized};
 use crate::{ACCESS_VERSION, key};
 
 /// Prevents a bonus announced by new settings from being paid for a period that has already ended.
-pub(crate) fn announce(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
+pub(crate) fn announce(draft: &mut Draft<'_>, settings: &Settings) -> Result<(), CommandError> {
     let period = |settings: &Settings| bonus_of(settings).map(|rules| rules.period);
-    let before = books.get_or_default(&key::settings())?;
+    let before = draft.get_or_default(&key::settings())?;
     if period(settings).is_some() && period(settings) != period(&before) {
-        let mut run = books.get_or_default(&key::credit_head())?;
-        run.bonus_from_day = day_of(books.time_ms);
-        books.put(key::credit_head(), &run);
+        let mut run = draft.get_or_default(&key::credit_head())?;
+        run.bonus_from_day = day_of(draft.time_ms);
+        draft.put(key::credit_head(), &run);
     }
     Ok(())
 }
 
 /// Rejects a withdrawal from the bonus pool while a bonus is announced or being paid.
-pub(crate) fn check_free(books: &Draft<'_>, settings: &Settings) -> Result<(), Stop> {
-    let run = books.get_or_default(&key::credit_head())?;
+pub(crate) fn check_uncommitted(
+    draft: &Draft<'_>,
+    settings: &Settings,
+) -> Result<(), CommandError> {
+    let run = draft.get_or_default(&key::credit_head())?;
     if bonus_of(settings).is_some() || run.bonus.is_some() {
         let problem = "must not be the bonus pool while a bonus is announced or being paid";
         return Err(invalid("from", problem).into());
@@ -41,32 +44,35 @@ pub(crate) fn check_free(books: &Draft<'_>, settings: &Settings) -> Result<(), S
 
 /// Returns whether a period had ended without its bonus when the ledger was restored. The lost
 /// ledger may have paid that bonus.
-pub(crate) fn was_due_at_restore(books: &Draft<'_>, settings: &Settings) -> Result<bool, Stop> {
-    let (Some(rules), Some(restore)) = (bonus_of(settings), books.get(&key::beginning())?) else {
+pub(crate) fn was_due_at_restore(
+    draft: &Draft<'_>,
+    settings: &Settings,
+) -> Result<bool, CommandError> {
+    let (Some(rules), Some(restore)) = (bonus_of(settings), draft.get(&key::beginning())?) else {
         return Ok(false);
     };
-    let running = Period::around(rules.period(), day_of(restore.time_ms));
-    Ok(running.first_day > books.get_or_default(&key::credit_head())?.bonus_from_day)
+    let running = Period::containing(rules.period(), day_of(restore.time_ms));
+    Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
 }
 
 /// A bonus that was due at a restore waits until the operator has reconciled the bonus pool and
 /// resumed payouts.
-pub(super) fn is_held(books: &Draft<'_>, settings: &Settings) -> Result<bool, Stop> {
-    let is_paused = books.get(&key::pause())?.is_some();
-    Ok(is_paused && has_corrections(books)? && was_due_at_restore(books, settings)?)
+pub(super) fn is_held(draft: &Draft<'_>, settings: &Settings) -> Result<bool, CommandError> {
+    let is_paused = draft.get(&key::pause())?.is_some();
+    Ok(is_paused && has_correction_rules(draft)? && was_due_at_restore(draft, settings)?)
 }
 
 /// Adds the bonus of the latest completed period to a starting run, unless that period already had
 /// one.
-pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
+pub(super) fn open(draft: &Draft<'_>, run: &mut CreditHead) -> Result<(), CommandError> {
     let Some(rules) = run.rules.as_ref().and_then(|rules| rules.bonus) else {
         return Ok(());
     };
-    let running = Period::around(rules.period(), run.day + 1);
+    let running = Period::containing(rules.period(), run.day + 1);
     if running.first_day <= run.bonus_from_day {
         return Ok(());
     }
-    let period = Period::around(rules.period(), running.first_day - 1);
+    let period = Period::containing(rules.period(), running.first_day - 1);
     run.bonus_from_day = running.first_day;
     if run.used_days.contains(&period.last_day) {
         return Ok(());
@@ -75,7 +81,7 @@ pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> 
         first_day: period.first_day,
         last_day: period.last_day,
         rules: Some(rules),
-        pool_work: wide_bytes(books.view().pool_work(period)?),
+        pool_work: encode_u128(draft.view().pool_work(period)?),
         ..Bonus::default()
     });
     Ok(())
@@ -83,26 +89,26 @@ pub(super) fn open(books: &Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> 
 
 /// Enters a party of addresses into the bonus if they jointly meet its requirements.
 pub(super) fn enter(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     bonus: &mut Bonus,
     party: &[Member],
     settings: &Settings,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let (period, pool_address) = (period_of(bonus), &settings.pool_address);
     // By placing holds, a single operator can choose who shares the bonus.
     bonus.is_moved |= moved::requires_two_approvals(settings)
         && party.iter().any(|each| each.is_held() && each.days.work(period) > 0)
-        && is_finalized(books, ACCESS_VERSION)?;
-    let members = party.iter().filter(|each| each.may_share(pool_address));
-    let progress = Days::of(members.clone()).progress(period);
-    if !progress.reaches(&bonus.rules.unwrap_or_default(), wide(&bonus.pool_work)?) {
+        && is_finalized(draft, ACCESS_VERSION)?;
+    let members = party.iter().filter(|each| each.is_bonus_eligible(pool_address));
+    let progress = DailyWork::combine(members.clone()).progress(period);
+    if !progress.reaches(&bonus.rules.unwrap_or_default(), decode_u128(&bonus.pool_work)?) {
         return Ok(());
     }
-    let shared_work = add_wide(wide(&bonus.shared_work)?, progress.work, "bonus work")?;
-    bonus.shared_work = wide_bytes(shared_work);
+    let shared_work = add_wide(decode_u128(&bonus.shared_work)?, progress.work, "bonus work")?;
+    bonus.shared_work = encode_u128(shared_work);
     for member in members.filter(|each| each.days.work(period) > 0) {
-        let part = BonusPart { work: wide_bytes(member.days.work(period)), amount_atomic: 0 };
-        books.put(key::bonus_part(period.last_day, member.miner.number), &part);
+        let part = BonusPart { work: encode_u128(member.days.work(period)), amount_atomic: 0 };
+        draft.put(key::bonus_part(period.last_day, member.miner.number), &part);
         bonus.addresses = add(bonus.addresses, 1, "bonus addresses")?;
     }
     Ok(())
@@ -111,48 +117,48 @@ pub(super) fn enter(
 /// Pays up to `limit` parts and returns whether the bonus is complete. Remainders stay in the bonus
 /// pool.
 pub(super) fn pay_some(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     run: &mut CreditHead,
     limit: usize,
-) -> Result<bool, Stop> {
+) -> Result<bool, CommandError> {
     let mut bonus = run.bonus.take().ok_or_else(|| damaged("bonus of a daily incentive run"))?;
     let day = bonus.last_day;
     if run.last_miner == 0 {
-        bonus.pot_atomic = books.account(Account::Bonus)?;
-        if has_corrections(books)? {
-            bonus.pot_index = books.entry.index;
+        bonus.pot_atomic = draft.account(Account::Bonus)?;
+        if has_correction_rules(draft)? {
+            bonus.pot_index = draft.entry.index;
         }
     }
-    let is_before_restore = day < day_of(recovery::restored_at_ms(books)?);
+    let is_before_restore = day < day_of(recovery::restored_at_ms(draft)?);
     let mut parts = Vec::new();
     if bonus.pot_atomic >= bonus.rules.unwrap_or_default().pot_min_atomic {
         let range = key::bonus_parts_after(day, Some(run.last_miner));
-        parts = books.view().page(range, limit, |key, part| {
+        parts = draft.view().page(range, limit, |key, part| {
             let number = key::number_at_end(key).ok_or_else(|| damaged("bonus allocation"))?;
             Ok((number, part))
         })?;
     }
-    books.begin_entry(EntryKind::BonusPaid, Subject::Day(day), "");
-    let shared_work = wide(&bonus.shared_work)?;
+    draft.begin_entry(EntryKind::BonusPaid, Subject::Day(day), "");
+    let shared_work = decode_u128(&bonus.shared_work)?;
     for (number, part) in &mut parts {
-        let amount = share_of(bonus.pot_atomic, wide(&part.work)?, shared_work);
-        let mut open = books.open_miner_of_number(*number)?;
-        let left_atomic = bonus.pot_atomic.saturating_sub(bonus.paid_atomic);
-        let moved_atomic = moved::take_share(books, Account::Bonus, amount, left_atomic)?;
+        let amount = share_of(bonus.pot_atomic, decode_u128(&part.work)?, shared_work);
+        let mut open = draft.open_miner_by_number(*number)?;
+        let remaining_atomic = bonus.pot_atomic.saturating_sub(bonus.paid_atomic);
+        let moved_atomic = moved::take_share(draft, Account::Bonus, amount, remaining_atomic)?;
         let moved_atomic = if bonus.is_moved { amount } else { moved_atomic };
         moved::mark(&mut open.miner, moved_atomic);
-        books.transfer_of(&mut open, Account::Bonus, Account::Mature, amount)?;
+        draft.transfer_for(&mut open, Account::Bonus, Account::Mature, amount)?;
         if is_before_restore {
-            recovery::offset(books, &mut open, amount)?;
+            recovery::offset(draft, &mut open, amount)?;
         }
-        books.close_miner(open)?;
+        draft.close_miner(open)?;
         part.amount_atomic = amount;
-        books.put(key::bonus_part(day, *number), part);
+        draft.put(key::bonus_part(day, *number), part);
         bonus.paid_atomic = add(bonus.paid_atomic, amount, "bonus allocations")?;
         run.last_miner = *number;
     }
     match parts.len() < limit {
-        true => books.put(key::bonus(day), &bonus),
+        true => draft.put(key::bonus(day), &bonus),
         false => run.bonus = Some(bonus),
     }
     Ok(run.bonus.is_none())

@@ -11,9 +11,9 @@ use crate::check::invalid;
 use crate::coin::CoinId;
 use crate::command::{SecurityEvent, SignPayee};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::users::addresses::coin_of;
 use crate::users::check::require;
 use crate::users::{policy, store};
@@ -70,7 +70,11 @@ impl LedgerView<'_> {
 }
 
 /// Returns whether this payee needs consent in the draft's coin.
-pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result<bool, Stop> {
+pub(super) fn is_needed(
+    ledger: &Draft<'_>,
+    user_id: u64,
+    payee: &str,
+) -> Result<bool, CommandError> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(false);
     }
@@ -78,7 +82,7 @@ pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result
     Ok(signer.is_some_and(|(_, signer)| signer != payee))
 }
 
-pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, Stop> {
+pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, CommandError> {
     let user = store::find(ledger, command.user_id)?;
     store::check_active(&user)?;
     let awaited = ledger.view().awaited_payees(user.id)?;
@@ -92,7 +96,11 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcom
 }
 
 /// Records consent to an awaited payee. Its delay still applies. Idempotent.
-pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
+pub(crate) fn confirm(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    payee: &str,
+) -> Result<(), CommandError> {
     let coin = coin_of(ledger, user, payee);
     ledger.in_coin(coin, |draft| {
         let is_chosen = |it: &Referrer| it.payee == payee || it.next_payee == payee;
@@ -108,14 +116,15 @@ pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Resul
             referrer.provisional_until_ms = 0;
         }
         draft.put(key::referrer(user.id), &as_of(referrer, draft.time_ms));
-        let fact = policy::fact_of(SecurityEvent::PayeeChanged, coin, payee, from_ms);
-        policy::report(draft, user, fact)
+        let event =
+            policy::address_security_payload(SecurityEvent::PayeeChanged, coin, payee, from_ms);
+        policy::report(draft, user, event)
     })
 }
 
 /// Migrates existing records when [`ACCESS_VERSION`] is finalized: a pending change now needs
 /// consent, and a previously removed payee is recovered from its last commission.
-pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
+pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let mut pending = Vec::new();
     ledger.in_each_coin(|draft| {
         let now_ms = draft.time_ms;
@@ -151,7 +160,12 @@ pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-pub(super) fn report_awaited(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
-    let fact = policy::fact_of(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
-    policy::report(ledger, user, fact)
+pub(super) fn report_awaited(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    payee: &str,
+) -> Result<(), CommandError> {
+    let event =
+        policy::address_security_payload(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
+    policy::report(ledger, user, event)
 }

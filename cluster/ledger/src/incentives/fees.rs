@@ -7,8 +7,8 @@ use super::period::day_of;
 use crate::arithmetic::{WHOLE_BPS, add, basis_points};
 use crate::command::Account;
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
 use crate::miners::OpenMiner;
-use crate::stop::{ApplyError, Stop};
 
 /// A fee paid by a miner.
 pub(crate) struct Fee {
@@ -21,19 +21,19 @@ pub(crate) struct Fee {
 
 /// Records a fee and returns the part that must be held in the incentives account. That part is
 /// rounded up, so that many small fees cover the rebate on their sum.
-pub(crate) fn note(
-    books: &mut Draft<'_>,
+pub(crate) fn record(
+    draft: &mut Draft<'_>,
     open: &mut OpenMiner,
     fee: &Fee,
     set_aside_bps: u32,
-) -> Result<u64, Stop> {
+) -> Result<u64, CommandError> {
     if set_aside_bps == 0 || fee.amount_atomic == 0 {
         return Ok(0);
     }
     let free_atomic = basis_points(fee.amount_atomic, WHOLE_BPS - set_aside_bps);
     let set_aside_atomic = (fee.amount_atomic - free_atomic).min(fee.kept_atomic);
     let fees = open.miner.open_fees.get_or_insert_default();
-    let today = day_of(books.time_ms);
+    let today = day_of(draft.time_ms);
     close_days_before(fees, today)?;
     fees.day = today;
     let new = row::Fees {
@@ -41,7 +41,7 @@ pub(crate) fn note(
         set_aside_atomic: [(fee.account.into(), set_aside_atomic)].into(),
     };
     merge(fees.of_day.get_or_insert_default(), new)?;
-    books.note_fee(open.miner.number, fee.amount_atomic);
+    draft.record_fee(open.miner.number, fee.amount_atomic);
     Ok(set_aside_atomic)
 }
 

@@ -10,21 +10,21 @@ use raftpool_proto::ledger::EntryKind;
 use raftpool_proto::ledger::block::End;
 
 use super::period::{Period, day_of, start_ms};
-use super::rules::{pot_bps, rebate_bps, set_aside_bps};
-use super::standing::{Days, LOYALTY_DAYS, Member};
+use super::rules::{bonus_pool_bps, rebate_bps, set_aside_bps};
+use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Member};
 use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
 use crate::command::{Account, Incentives, Scheme, Settings};
 use crate::journal::view::{JournalEntry, JournalQuery};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::settings::{fee_bps, is_offered};
-use crate::shares::schemes::is_paid_at_once;
+use crate::shares::schemes::is_paid_per_share;
 
 const DAYS: u64 = 30;
 const ENTRIES_PER_STEP: usize = 5_000;
 const MINERS_PER_STEP: usize = 250;
 /// Number of statement lines searched for a miner's latest earnings.
-const LINES_LOOKED_AT: usize = 12;
+const LINES_SCANNED_MAX: usize = 12;
 
 /// The estimated cost of incentive rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,7 +36,7 @@ pub struct Cost {
     /// Commissions for the existing referrals.
     pub commissions_atomic: u64,
     /// Contributions to the bonus pool.
-    pub pot_atomic: u64,
+    pub bonus_pool_atomic: u64,
     /// Total of all three if every miner had the highest rebate and a referrer.
     pub at_most_atomic: u64,
     /// Number of addresses with work.
@@ -62,13 +62,13 @@ pub struct Forecast {
     paid_atomic: u64,
     /// Scheme of each finder's newest block.
     finders: BTreeMap<String, Scheme>,
-    work: BTreeMap<Scheme, Weighed>,
+    work: BTreeMap<Scheme, WeightedWork>,
 }
 
 /// Work weighted in basis points: the total, the rebated part, and the non-rebated part of referred
 /// work.
 #[derive(Debug, Clone, Copy, Default)]
-struct Weighed {
+struct WeightedWork {
     all: u128,
     rebated: u128,
     referred: u128,
@@ -87,7 +87,7 @@ impl Forecast {
                 fees_atomic: 0,
                 rebates_atomic: 0,
                 commissions_atomic: 0,
-                pot_atomic: 0,
+                bonus_pool_atomic: 0,
                 at_most_atomic: 0,
                 miners: 0,
                 miners_with_rebate: 0,
@@ -115,20 +115,20 @@ impl Forecast {
             }
             return Ok(None);
         }
-        let in_force = view.settings()?.unwrap_or_default();
+        let current = view.settings()?.unwrap_or_default();
         let miners = view.load(key::totals())?.unwrap_or_default().miners;
         let history = Period::ending(self.cost.period.last_day, DAYS + LOYALTY_DAYS);
         let mut seen = 0;
         while seen < MINERS_PER_STEP && self.last_miner < miners {
             self.last_miner += 1;
             if !self.counted.contains(&self.last_miner) {
-                let party = view.whole_party(&view.address_of(self.last_miner)?, history)?;
+                let party = view.party_with_archive(&view.address_of(self.last_miner)?, history)?;
                 seen += party.len();
-                self.count_party(view, &in_force, &party)?;
+                self.count_party(view, &current, &party)?;
             }
             self.counted.remove(&self.last_miner);
         }
-        Ok((self.last_miner >= miners).then(|| self.sum_up(&in_force)))
+        Ok((self.last_miner >= miners).then(|| self.total_cost(&current)))
     }
 
     /// Returns the number of miners read so far. Miners are read after the journal.
@@ -158,12 +158,12 @@ impl Forecast {
     fn count_party(
         &mut self,
         view: &LedgerView<'_>,
-        in_force: &Settings,
+        current: &Settings,
         party: &[Member],
     ) -> Result<()> {
-        let (period, joint) = (self.cost.period, Days::of(party));
-        let standing = |day| (day, joint.standing(day, party.len()));
-        let standings: Vec<_> = (period.first_day..=period.last_day).map(standing).collect();
+        let (period, joint) = (self.cost.period, DailyWork::combine(party));
+        let metrics = |day| (day, joint.tier_metrics(day, party.len()));
+        let daily_metrics: Vec<_> = (period.first_day..=period.last_day).map(metrics).collect();
         for member in party {
             let number = member.miner.number;
             let is_new = number >= self.last_miner && self.counted.insert(number);
@@ -173,12 +173,12 @@ impl Forecast {
             let referral = view.earning_referral(&member.address, number)?;
             let referred = referral.map(|(referral, _)| referral.first_day..=referral.last_day);
             let found_by = self.finders.get(&member.address).copied();
-            let scheme = scheme_of(view, in_force, &member.address, found_by)?;
+            let scheme = scheme_of(view, current, &member.address, found_by)?;
             let sums = self.work.entry(scheme).or_default();
             let rebated_before = sums.rebated;
-            for (day, standing) in &standings {
+            for (day, metrics) in &daily_metrics {
                 let work = member.days.work(Period::ending(*day, 1));
-                let back = rebate_bps(&self.rules, &member.address, *standing).min(WHOLE_BPS);
+                let back = rebate_bps(&self.rules, &member.address, *metrics).min(WHOLE_BPS);
                 sums.all += work * u128::from(WHOLE_BPS);
                 sums.rebated += work * u128::from(back);
                 if referred.as_ref().is_some_and(|days| days.contains(day)) {
@@ -191,13 +191,13 @@ impl Forecast {
         Ok(())
     }
 
-    fn sum_up(&self, in_force: &Settings) -> Cost {
+    fn total_cost(&self, current: &Settings) -> Cost {
         let work_of = |scheme| self.work.get(&scheme).copied().unwrap_or_default();
         let paid_work = work_of(Scheme::Pps).all + work_of(Scheme::Fpps).all;
         let mut fees = self.block_fees_atomic.clone();
         for scheme in [Scheme::Pps, Scheme::Fpps] {
             let paid_atomic = share_of(self.paid_atomic, work_of(scheme).all, paid_work);
-            let fee_bps = fee_bps(in_force, scheme);
+            let fee_bps = fee_bps(current, scheme);
             let fee_atomic = share_of(paid_atomic, fee_bps.into(), (WHOLE_BPS - fee_bps).into());
             fees.insert(scheme, fee_atomic);
         }
@@ -212,7 +212,7 @@ impl Forecast {
         }
         let paid_atomic = cost.fees_atomic - cost.rebates_atomic;
         cost.commissions_atomic = basis_points(referred_atomic, self.rules.referral_bps);
-        cost.pot_atomic = basis_points(paid_atomic, pot_bps(&self.rules));
+        cost.bonus_pool_atomic = basis_points(paid_atomic, bonus_pool_bps(&self.rules));
         cost.at_most_atomic = basis_points(cost.fees_atomic, self.set_aside_bps);
         cost
     }
@@ -223,23 +223,23 @@ impl Forecast {
 /// preference and the pool's default.
 fn scheme_of(
     view: &LedgerView<'_>,
-    in_force: &Settings,
+    current: &Settings,
     address: &str,
     found_by: Option<Scheme>,
 ) -> Result<Scheme> {
     let preferred = view.load(key::preferences(address))?.unwrap_or_default();
-    let usual = in_force.default_scheme();
-    let likely = [preferred.scheme(), usual, Scheme::Fpps, Scheme::Pps];
-    let offered = likely.into_iter().filter(|it| is_offered(in_force, *it));
+    let default_scheme = current.default_scheme();
+    let likely = [preferred.scheme(), default_scheme, Scheme::Fpps, Scheme::Pps];
+    let offered = likely.into_iter().filter(|it| is_offered(current, *it));
     let mut likely = found_by.into_iter().chain(offered);
-    for (entry, _) in view.statement(address, None, LINES_LOOKED_AT)? {
+    for (entry, _) in view.statement(address, None, LINES_SCANNED_MAX)? {
         if let Some(number) = entry.block_number {
             return Ok(view.load(key::block(number))?.unwrap_or_default().scheme());
         }
         if entry.kind == EntryKind::WorkPaid {
-            let paid_at_once = likely.find(|scheme| is_paid_at_once(*scheme));
+            let paid_at_once = likely.find(|scheme| is_paid_per_share(*scheme));
             return Ok(paid_at_once.unwrap_or(Scheme::Pps));
         }
     }
-    Ok(likely.next().unwrap_or(usual))
+    Ok(likely.next().unwrap_or(default_scheme))
 }

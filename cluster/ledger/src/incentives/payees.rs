@@ -7,53 +7,53 @@ use super::consent;
 use super::referrals::check_offered;
 use crate::command::{SecurityEvent, SetReferrer};
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 use crate::users::addresses::{follows_in, owns};
 use crate::users::check::require;
 use crate::users::check_wallet;
 use crate::users::policy::{self, Subject};
-use crate::version::{has_security, is_finalized};
+use crate::version::{has_security_rules, is_finalized};
 use crate::{ACCESS_VERSION, UserRejection, key};
 
 /// Sets a user's payee in the draft's coin, and assigns a referral code if the user has none.
 pub(crate) fn set(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &User,
     SetReferrer { code, payee }: &SetReferrer,
     session_id: u64,
-) -> Result<(), Stop> {
-    if !follows_in(user, books.coin.id, payee) {
+) -> Result<(), CommandError> {
+    if !follows_in(user, draft.coin.id, payee) {
         return Err(UserRejection::NotFollowed(payee.clone()).into());
     }
-    let settings = books.get_or_default(&key::settings())?;
+    let settings = draft.get_or_default(&key::settings())?;
     check_offered(&settings)?;
     let problem = "must not be the pool's own address, which cannot be paid";
     require(*payee != settings.pool_address, "payee", problem)?;
-    let stored = load(books, user.id)?;
+    let stored = load(draft, user.id)?;
     let is_first = stored.is_none();
     let mut referrer = match stored {
         Some(stored) => stored,
-        None => books.view().referrer(user.id)?.unwrap_or_default(),
+        None => draft.view().referrer(user.id)?.unwrap_or_default(),
     };
     if referrer.code.is_empty() {
         let is_letter = |each: u8| each.is_ascii_lowercase() || each.is_ascii_digit();
-        let is_good = (8..=16).contains(&code.len()) && code.bytes().all(is_letter);
-        require(is_good, "code", "must be 8 to 16 characters from a-z and 0-9")?;
-        if books.get(&key::referral_code(code))?.is_some() {
+        let is_valid = (8..=16).contains(&code.len()) && code.bytes().all(is_letter);
+        require(is_valid, "code", "must be 8 to 16 characters from a-z and 0-9")?;
+        if draft.get(&key::referral_code(code))?.is_some() {
             return Err(UserRejection::Exists("referral code").into());
         }
-        books.put(key::referral_code(code), &Reference { number: user.id });
+        draft.put(key::referral_code(code), &Reference { number: user.id });
         referrer.code.clone_from(code);
     }
     drop_next(&mut referrer);
     if referrer.payee != *payee {
         // A wallet that can reset the password has already passed the delay.
-        let has_waited = owns(user, payee) && check_wallet(user, payee, books.time_ms).is_ok();
-        let until_ms = Subject::Payee.effective_at_ms(books, user)?;
+        let has_waited = owns(user, payee) && check_wallet(user, payee, draft.time_ms).is_ok();
+        let until_ms = Subject::Payee.effective_at_ms(draft, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
-        referrer.awaits_consent = consent::is_needed(books, user.id, payee)?;
+        referrer.awaits_consent = consent::is_needed(draft, user.id, payee)?;
         let from_ms = match referrer.awaits_consent {
-            true => until_ms.or(Some(books.time_ms)),
+            true => until_ms.or(Some(draft.time_ms)),
             // A code that was never used in this coin has no commissions to divert.
             false => until_ms.filter(|_| !is_first),
         };
@@ -66,54 +66,64 @@ pub(crate) fn set(
             referrer.provisional_until_ms = until_ms.unwrap_or(0);
         }
         if referrer.awaits_consent {
-            consent::report_awaited(books, user, payee)?;
+            consent::report_awaited(draft, user, payee)?;
         } else {
-            let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, payee, from_ms);
-            policy::report(books, user, fact)?;
+            let event = policy::address_security_payload(
+                SecurityEvent::PayeeChanged,
+                draft.coin.id,
+                payee,
+                from_ms,
+            );
+            policy::report(draft, user, event)?;
         }
     }
-    books.put(key::referrer(user.id), &referrer);
+    draft.put(key::referrer(user.id), &referrer);
     Ok(())
 }
 
 /// Cancels the pending payee unless `kept_session` chose it. Without a `kept_session`, also cancels
 /// a provisional payee. Returns whether anything changed.
 pub(crate) fn cancel(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user_id: u64,
     kept_session: Option<u64>,
-) -> Result<bool, Stop> {
-    let Some(mut referrer) = load(books, user_id)? else {
+) -> Result<bool, CommandError> {
+    let Some(mut referrer) = load(draft, user_id)? else {
         return Ok(false);
     };
     let before = referrer.clone();
     if Some(referrer.next_payee_session_id) != kept_session {
         drop_next(&mut referrer);
     }
-    if kept_session.is_none() && books.time_ms < referrer.provisional_until_ms {
-        remove_payee(books, &mut referrer)?;
+    if kept_session.is_none() && draft.time_ms < referrer.provisional_until_ms {
+        remove_payee(draft, &mut referrer)?;
         referrer.provisional_until_ms = 0;
     }
     if referrer != before {
-        books.put(key::referrer(user_id), &referrer);
+        draft.put(key::referrer(user_id), &referrer);
     }
     Ok(referrer != before)
 }
 
 /// Stops commissions to an address that the user has removed.
-pub(crate) fn forget_address(books: &mut Draft<'_>, user: &User, miner: &str) -> Result<(), Stop> {
-    let (true, Some(mut referrer)) = (has_security(books)?, load(books, user.id)?) else {
+pub(crate) fn remove_address(
+    draft: &mut Draft<'_>,
+    user: &User,
+    miner: &str,
+) -> Result<(), CommandError> {
+    let (true, Some(mut referrer)) = (has_security_rules(draft)?, load(draft, user.id)?) else {
         return Ok(());
     };
     if referrer.next_payee == miner {
         drop_next(&mut referrer);
     }
     if referrer.payee == miner {
-        remove_payee(books, &mut referrer)?;
-        let fact = policy::fact_of(SecurityEvent::PayeeChanged, books.coin.id, "", None);
-        policy::report(books, user, fact)?;
+        remove_payee(draft, &mut referrer)?;
+        let event =
+            policy::address_security_payload(SecurityEvent::PayeeChanged, draft.coin.id, "", None);
+        policy::report(draft, user, event)?;
     }
-    books.put(key::referrer(user.id), &referrer);
+    draft.put(key::referrer(user.id), &referrer);
     Ok(())
 }
 
@@ -127,12 +137,12 @@ pub(super) fn as_of(mut referrer: Referrer, now_ms: u64) -> Referrer {
     referrer
 }
 
-pub(super) fn load(books: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, Stop> {
-    let stored = books.get(&key::referrer(user_id))?;
-    Ok(stored.map(|referrer| as_of(referrer, books.time_ms)))
+pub(super) fn load(draft: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, CommandError> {
+    let stored = draft.get(&key::referrer(user_id))?;
+    Ok(stored.map(|referrer| as_of(referrer, draft.time_ms)))
 }
 
-fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), Stop> {
+fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), CommandError> {
     let removed = std::mem::take(&mut referrer.payee);
     if !removed.is_empty() && is_finalized(ledger, ACCESS_VERSION)? {
         referrer.removed_payee = removed;

@@ -41,12 +41,12 @@ pub struct Period {
 
 impl Period {
     /// Returns the week or month that contains `day`.
-    pub fn around(kind: BonusPeriod, day: u64) -> Self {
+    pub fn containing(kind: BonusPeriod, day: u64) -> Self {
         let (days_before, days) = match kind {
             // The epoch was a Thursday.
             BonusPeriod::Week => ((day + 3) % 7, 7),
             // A clock beyond the last supported year must not stop every node.
-            BonusPeriod::Month => place_in_month(day).unwrap_or((day % 30, 30)),
+            BonusPeriod::Month => position_in_month(day).unwrap_or((day % 30, 30)),
         };
         Self::ending(day + (days - 1 - days_before), days)
     }
@@ -66,7 +66,7 @@ impl Period {
 }
 
 /// Returns the zero-based day of the month and the length of the month.
-fn place_in_month(day: u64) -> Option<(u64, u64)> {
+fn position_in_month(day: u64) -> Option<(u64, u64)> {
     let date = date_of(day)?;
     let days = date.month().length(date.year());
     Some((u64::from(date.day() - 1), u64::from(days)))

@@ -3,101 +3,108 @@
 
 use raftpool_proto::ledger::{Credit, CreditHead, Fees, Party};
 
-use super::rules::{pot_bps, rebate_bps};
-use super::standing::{Days, Member};
+use super::rules::{bonus_pool_bps, rebate_bps};
+use super::tier_metrics::{DailyWork, Member};
 use super::{fees, referrals};
 use crate::arithmetic::{add, basis_points, share_of};
 use crate::command::{Account, Incentives};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key;
 use crate::miners::OpenMiner;
 use crate::payouts::recovery;
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::version::is_finalized;
-use crate::version::known::ARCHIVE_VERSION;
+use crate::version::supported::ARCHIVE_VERSION;
 
 /// Credits one day's incentives to a party of addresses.
 pub(super) fn pay(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     rules: &Incentives,
     run: &mut CreditHead,
     party: &[Member],
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let day = run.day;
-    let standing = Days::of(party).standing(day, party.len());
+    let metrics = DailyWork::combine(party).tier_metrics(day, party.len());
     for Member { address, .. } in party {
-        let mut open = books.open_miner(address)?;
+        let mut open = draft.open_miner(address)?;
         open.miner.counted_day = day;
         if let Some(fees) = fees::take_due(&mut open.miner, day)? {
             let mut credit = Credit {
                 day,
                 fee_atomic: fees.fee_atomic,
                 set_aside_atomic: fees.set_aside_atomic.values().sum(),
-                addresses: standing.addresses,
-                hashrate: standing.hashrate,
-                loyal_days: standing.loyal_days,
-                rebate_bps: rebate_bps(rules, address, standing),
+                addresses: metrics.addresses,
+                hashrate: metrics.hashrate,
+                loyal_days: metrics.loyal_days,
+                rebate_bps: rebate_bps(rules, address, metrics),
                 ..Credit::default()
             };
-            let left_atomic = share_out(books, rules, &mut open, &mut credit)?;
-            note_rest(run, &fees, left_atomic)?;
-            books.put(key::credit(open.miner.number, day), &credit);
+            let remaining_atomic = allocate(draft, rules, &mut open, &mut credit)?;
+            record_remainder(run, &fees, remaining_atomic)?;
+            draft.put(key::credit(open.miner.number, day), &credit);
             // Account ownership changes, so only this record can later show whose work the rebate
             // was based on.
-            if party.len() > 1 && is_finalized(books, ARCHIVE_VERSION)? {
+            if party.len() > 1 && is_finalized(draft, ARCHIVE_VERSION)? {
                 let miners = party.iter().map(|member| member.miner.number).collect();
-                books.put(key::credit_party(open.miner.number, day), &Party { miners });
+                draft.put(key::credit_party(open.miner.number, day), &Party { miners });
             }
         }
-        books.close_miner(open)?;
+        draft.close_miner(open)?;
     }
     Ok(())
 }
 
 /// Allocates each incentive up to the amount set aside, and returns the remainder.
-fn share_out(
-    books: &mut Draft<'_>,
+fn allocate(
+    draft: &mut Draft<'_>,
     rules: &Incentives,
     open: &mut OpenMiner,
     credit: &mut Credit,
-) -> Result<u64, Stop> {
-    let mut left = credit.set_aside_atomic;
-    let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(left);
-    books.transfer_of(open, Account::Incentives, Account::Mature, rebate)?;
-    recovery::offset_daily(books, open, credit.day, rebate)?;
+) -> Result<u64, CommandError> {
+    let mut remaining = credit.set_aside_atomic;
+    let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(remaining);
+    draft.transfer_for(open, Account::Incentives, Account::Mature, rebate)?;
+    recovery::offset_daily(draft, open, credit.day, rebate)?;
     credit.rebate_atomic = rebate;
-    left -= rebate;
+    remaining -= rebate;
 
     let paid = credit.fee_atomic - rebate;
-    let commission = basis_points(paid, rules.referral_bps).min(left);
-    credit.to_referrer_atomic = referrals::owe(books, open, credit.day, commission)?;
-    left -= credit.to_referrer_atomic;
+    let commission = basis_points(paid, rules.referral_bps).min(remaining);
+    credit.to_referrer_atomic = referrals::accrue_commission(draft, open, credit.day, commission)?;
+    remaining -= credit.to_referrer_atomic;
 
-    credit.to_pot_atomic = basis_points(paid, pot_bps(rules)).min(left);
-    books.transfer(Account::Incentives, Account::Bonus, credit.to_pot_atomic)?;
-    Ok(left - credit.to_pot_atomic)
+    credit.to_pot_atomic = basis_points(paid, bonus_pool_bps(rules)).min(remaining);
+    draft.transfer(Account::Incentives, Account::Bonus, credit.to_pot_atomic)?;
+    Ok(remaining - credit.to_pot_atomic)
 }
 
 /// Attributes a remainder proportionally to the fee accounts that set it aside. The last account
 /// absorbs the rounding.
-fn note_rest(run: &mut CreditHead, fees: &Fees, mut left_atomic: u64) -> Result<(), Stop> {
+fn record_remainder(
+    run: &mut CreditHead,
+    fees: &Fees,
+    mut remaining_atomic: u64,
+) -> Result<(), CommandError> {
     let mut whole: u64 = fees.set_aside_atomic.values().sum();
     for (account, part) in &fees.set_aside_atomic {
-        let back_atomic = share_of(left_atomic, (*part).into(), whole.into());
+        let refund_atomic = share_of(remaining_atomic, (*part).into(), whole.into());
         let rest_atomic = run.rest_atomic.entry(*account).or_default();
-        *rest_atomic = add(*rest_atomic, back_atomic, "remainder of a daily incentive run")?;
-        left_atomic -= back_atomic;
+        *rest_atomic = add(*rest_atomic, refund_atomic, "remainder of a daily incentive run")?;
+        remaining_atomic -= refund_atomic;
         whole -= part;
     }
     Ok(())
 }
 
 /// Returns the run's unspent funds to the pool's fee accounts.
-pub(super) fn return_rest(books: &mut Draft<'_>, run: &mut CreditHead) -> Result<(), Stop> {
+pub(super) fn return_remainder(
+    draft: &mut Draft<'_>,
+    run: &mut CreditHead,
+) -> Result<(), CommandError> {
     for (account, rest_atomic) in std::mem::take(&mut run.rest_atomic) {
         let account = Account::try_from(account).map_err(|_| damaged("fee account"))?;
-        books.transfer(Account::Incentives, account, rest_atomic)?;
+        draft.transfer(Account::Incentives, account, rest_atomic)?;
     }
     Ok(())
 }

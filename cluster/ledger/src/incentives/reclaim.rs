@@ -8,30 +8,30 @@ use crate::arithmetic::share_of;
 use crate::check::invalid;
 use crate::command::Account;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key;
-use crate::record::{damaged, wide};
-use crate::stop::Stop;
+use crate::record::{damaged, decode_u128};
 
 /// Returns to the bonus pool the miners' parts of the amount that entered it at `index`. A bonus
 /// distributes the whole pool, so only the first bonus after the transfer is affected. Each miner
 /// keeps exactly the amount that the smaller pool would have paid.
 pub(crate) fn reclaim(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     index: u64,
     time_ms: u64,
     amount_atomic: u64,
-) -> Result<(), Stop> {
-    if books.get_or_default(&key::credit_head())?.bonus.is_some() {
+) -> Result<(), CommandError> {
+    if draft.get_or_default(&key::credit_head())?.bonus.is_some() {
         let problem = "refers to a transfer to the bonus pool, which is being paid out: try again \
             in a minute";
         return Err(invalid("index", problem).into());
     }
     let is_later = |bonus: &Bonus| match bonus.pot_index {
         0 => bonus.last_day >= day_of(time_ms),
-        pot_index => pot_index > index,
+        pool_index => pool_index > index,
     };
     let all = key::bonuses_below(None);
-    let bonuses = books.view().page(all, usize::MAX, |_, bonus| Ok(bonus))?;
+    let bonuses = draft.view().page(all, usize::MAX, |_, bonus| Ok(bonus))?;
     let mut paid = bonuses.into_iter().filter(|bonus| bonus.paid_atomic > 0);
     let Some(mut bonus) = paid.find(is_later) else {
         return Ok(());
@@ -39,20 +39,20 @@ pub(crate) fn reclaim(
     let before_atomic = bonus.pot_atomic.saturating_sub(bonus.reversed_atomic);
     let after_atomic = before_atomic.saturating_sub(amount_atomic);
     let range = key::bonus_parts_after(bonus.last_day, None);
-    let parts = books.view().page(range, usize::MAX, |key, part| {
+    let parts = draft.view().page(range, usize::MAX, |key, part| {
         let number = key::number_at_end(key).ok_or_else(|| damaged("bonus allocation"))?;
-        Ok((number, wide(&part.work)?))
+        Ok((number, decode_u128(&part.work)?))
     })?;
-    let shared_work = wide(&bonus.shared_work)?;
+    let shared_work = decode_u128(&bonus.shared_work)?;
     for (number, work) in parts {
-        let part = |pot_atomic| share_of(pot_atomic, work, shared_work);
-        let open = books.open_miner_of_number(number)?;
+        let part = |pool_atomic| share_of(pool_atomic, work, shared_work);
+        let open = draft.open_miner_by_number(number)?;
         // An operator may already have debited the miner manually.
         let excess_atomic =
             (part(before_atomic) - part(after_atomic)).min(open.miner.earned_atomic);
-        debit(books, open, Account::Bonus, excess_atomic)?;
+        debit(draft, open, Account::Bonus, excess_atomic)?;
     }
     bonus.reversed_atomic = bonus.pot_atomic - after_atomic;
-    books.put(key::bonus(bonus.last_day), &bonus);
+    draft.put(key::bonus(bonus.last_day), &bonus);
     Ok(())
 }

@@ -12,12 +12,12 @@ use crate::arithmetic::add;
 use crate::check::invalid;
 use crate::command::{Account, Settings, UserState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::miners::OpenMiner;
 use crate::payouts::recovery;
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::version::is_finalized;
 use crate::{Rejection, key};
@@ -34,17 +34,17 @@ const CODE: &str = "referral_code";
 /// Binds an address to the user of a code, at its owner's request. This replaces a code from a
 /// login, which anyone could have sent.
 pub(crate) fn bind(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     address: &str,
     code: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     check_offered(settings)?;
     let unknown = || invalid(CODE, "is not a valid referral code for this pool");
-    let known = books.get(&key::referral_code(code))?;
+    let known = draft.get(&key::referral_code(code))?;
     let user_id = known.ok_or_else(unknown)?.number;
-    let number = books.get_or_default(&key::miner(address))?.number;
-    let bound = books.get(&key::referral(number))?;
+    let number = draft.get_or_default(&key::miner(address))?.number;
+    let bound = draft.get(&key::referral(number))?;
     if let Some(mut bound) = bound {
         if !bound.is_from_login {
             let problem = "cannot be changed: an address can be referred only once";
@@ -52,53 +52,57 @@ pub(crate) fn bind(
         }
         if bound.user_id == user_id {
             bound.is_from_login = false;
-            books.put(key::referral(number), &bound);
+            draft.put(key::referral(number), &bound);
             return Ok(());
         }
     }
-    let until_ms = books.view().bindable_until_ms(address)?;
+    let until_ms = draft.view().bindable_until_ms(address)?;
     require(
-        until_ms.is_some_and(|until_ms| books.time_ms < until_ms),
+        until_ms.is_some_and(|until_ms| draft.time_ms < until_ms),
         CODE,
         "must be applied within 30 days of the first share of the address and of its account",
     )?;
-    let (user, referrer) = books.view().active_referrer(user_id)?.ok_or_else(unknown)?;
+    let (user, referrer) = draft.view().active_referrer(user_id)?.ok_or_else(unknown)?;
     let is_other = !is_own(&user, &referrer, address);
     require(is_other, CODE, "must not be your own referral code")?;
     if let Some(replaced) = bound
-        && let Some(mut former) = books.get(&key::referrer(replaced.user_id))?
+        && let Some(mut former) = draft.get(&key::referrer(replaced.user_id))?
     {
         former.referred = former.referred.saturating_sub(1);
-        books.put(key::referrer(replaced.user_id), &former);
+        draft.put(key::referrer(replaced.user_id), &former);
     }
-    start(books, number, user_id, referrer, false)
+    start(draft, number, user_id, referrer, false)
 }
 
 /// Binds a miner whose record was just created by its first share. A code that cannot be applied is
 /// ignored, because the share must be credited regardless (P1).
 ///
 /// This cannot be a self-referral: an account can own or track only addresses that have a record.
-pub(crate) fn bind_from_login(books: &mut Draft<'_>, number: u64, code: &str) -> Result<(), Stop> {
-    if !is_finalized(books, LOGIN_REFERRALS_VERSION)? {
+pub(crate) fn bind_from_login(
+    draft: &mut Draft<'_>,
+    number: u64,
+    code: &str,
+) -> Result<(), CommandError> {
+    if !is_finalized(draft, LOGIN_REFERRALS_VERSION)? {
         return Ok(());
     }
-    let found = books.view().referrer_of_code(code)?;
+    let found = draft.view().referrer_of_code(code)?;
     match found {
-        Some((user, referrer)) => start(books, number, user.id, referrer, true),
+        Some((user, referrer)) => start(draft, number, user.id, referrer, true),
         None => Ok(()),
     }
 }
 
 fn start(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     number: u64,
     user_id: u64,
     mut referrer: Referrer,
     is_from_login: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     referrer.referred = add(referrer.referred, 1, "referred addresses")?;
-    books.put(key::referrer(user_id), &referrer);
-    let first_day = day_of(books.time_ms);
+    draft.put(key::referrer(user_id), &referrer);
+    let first_day = day_of(draft.time_ms);
     let referral = Referral {
         user_id,
         first_day,
@@ -106,28 +110,28 @@ fn start(
         commission_atomic: 0,
         is_from_login,
     };
-    books.put(key::referral(number), &referral);
+    draft.put(key::referral(number), &referral);
     Ok(())
 }
 
 /// Accrues a commission for a miner's referrer and returns it. Returns 0 if no commission is due
 /// for that day.
-pub(super) fn owe(
-    books: &mut Draft<'_>,
+pub(super) fn accrue_commission(
+    draft: &mut Draft<'_>,
     open: &OpenMiner,
     day: u64,
     amount_atomic: u64,
-) -> Result<u64, Stop> {
+) -> Result<u64, CommandError> {
     let number = open.miner.number;
-    let Some((mut referral, payee)) = books.view().earning_referral(&open.address, number)? else {
+    let Some((mut referral, payee)) = draft.view().earning_referral(&open.address, number)? else {
         return Ok(0);
     };
     if amount_atomic == 0 || !(referral.first_day..=referral.last_day).contains(&day) {
         return Ok(0);
     }
     referral.commission_atomic = add(referral.commission_atomic, amount_atomic, "commissions")?;
-    books.put(key::referral(number), &referral);
-    books.change(key::commission_due(referral.user_id), |due| {
+    draft.put(key::referral(number), &referral);
+    draft.change(key::commission_due(referral.user_id), |due| {
         (due.day, due.payee) = (day, payee);
         due.amount_atomic = add(due.amount_atomic, amount_atomic, "referral commission")?;
         Ok(amount_atomic)
@@ -135,28 +139,28 @@ pub(super) fn owe(
 }
 
 /// Pays up to `limit` due commissions and returns whether they were the last.
-pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop> {
-    let view = books.view();
+pub(super) fn pay_some(draft: &mut Draft<'_>, limit: usize) -> Result<bool, CommandError> {
+    let view = draft.view();
     let dues = view.page(key::commissions_due(), limit, |key, due| {
         let user_id = key::number_after_kind(key).ok_or_else(|| damaged("commission"))?;
         Ok((user_id, due))
     })?;
     for (user_id, due) in &dues {
         let (day, amount) = (due.day, due.amount_atomic);
-        books.delete(key::commission_due(*user_id));
-        let mut open = books.open_miner(&due.payee)?;
-        books.transfer_of(&mut open, Account::Incentives, Account::Mature, amount)?;
-        recovery::offset_daily(books, &mut open, day, amount)?;
-        books.change(key::credit(open.miner.number, day), |credit| {
+        draft.delete(key::commission_due(*user_id));
+        let mut open = draft.open_miner(&due.payee)?;
+        draft.transfer_for(&mut open, Account::Incentives, Account::Mature, amount)?;
+        recovery::offset_daily(draft, &mut open, day, amount)?;
+        draft.change(key::credit(open.miner.number, day), |credit| {
             credit.day = day;
             credit.commission_atomic = add(credit.commission_atomic, amount, "commissions")?;
             Ok(())
         })?;
-        books.close_miner(open)?;
-        if let Some(mut referrer) = books.get(&key::referrer(*user_id))? {
+        draft.close_miner(open)?;
+        if let Some(mut referrer) = draft.get(&key::referrer(*user_id))? {
             referrer.earned_atomic = add(referrer.earned_atomic, amount, "commissions")?;
-            books.put(key::referrer(*user_id), &referrer);
-            books.put(key::commission(*user_id, day), due);
+            draft.put(key::referrer(*user_id), &referrer);
+            draft.put(key::commission(*user_id, day), due);
         }
     }
     Ok(dues.len() < limit)
@@ -164,11 +168,11 @@ pub(super) fn pay_some(books: &mut Draft<'_>, limit: usize) -> Result<bool, Stop
 
 /// Deletes a user's code and its history in the draft's coin. Commissions that are already due are
 /// still paid.
-pub(crate) fn forget_user(books: &mut Draft<'_>, user_id: u64) -> Result<(), Stop> {
-    if let Some(referrer) = books.get(&key::referrer(user_id))? {
-        books.delete(key::referral_code(&referrer.code));
-        books.delete(key::referrer(user_id));
-        books.delete_all(key::commissions_below(user_id, None))?;
+pub(crate) fn remove_user(draft: &mut Draft<'_>, user_id: u64) -> Result<(), CommandError> {
+    if let Some(referrer) = draft.get(&key::referrer(user_id))? {
+        draft.delete(key::referral_code(&referrer.code));
+        draft.delete(key::referrer(user_id));
+        draft.delete_all(key::commissions_below(user_id, None))?;
     }
     Ok(())
 }

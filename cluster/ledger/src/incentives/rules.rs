@@ -1,6 +1,6 @@
 //! Evaluates and validates the operator's incentive rules.
 
-use super::standing::{LOYALTY_DAYS, Standing};
+use super::tier_metrics::{LOYALTY_DAYS, TierMetrics};
 use crate::Rejection;
 use crate::arithmetic::WHOLE_BPS;
 use crate::check::{check_short_address, invalid};
@@ -13,10 +13,10 @@ pub const TIERS_MAX: usize = 16;
 pub const ADDRESS_REBATES_MAX: usize = 200;
 
 /// Returns the rebate rate of an address with the given metrics.
-pub fn rebate_bps(rules: &Incentives, address: &str, standing: Standing) -> u32 {
-    let reached = rules.tiers.iter().filter(|tier| standing.reaches(tier));
-    let by_hand = rules.address_rebates_bps.get(address).copied();
-    let parts = reached.map(|tier| tier.rebate_bps).chain(by_hand);
+pub fn rebate_bps(rules: &Incentives, address: &str, metrics: TierMetrics) -> u32 {
+    let reached = rules.tiers.iter().filter(|tier| metrics.reaches(tier));
+    let manual = rules.address_rebates_bps.get(address).copied();
+    let parts = reached.map(|tier| tier.rebate_bps).chain(manual);
     parts.max().unwrap_or(0)
 }
 
@@ -31,7 +31,7 @@ pub fn set_aside_bps(settings: &Settings) -> u32 {
 }
 
 /// Returns the part of the fees after rebates that goes to the bonus pool.
-pub(super) fn pot_bps(rules: &Incentives) -> u32 {
+pub(super) fn bonus_pool_bps(rules: &Incentives) -> u32 {
     rules.bonus.map_or(0, |bonus| bonus.fee_part_bps)
 }
 
@@ -41,12 +41,12 @@ pub(crate) fn bonus_of(settings: &Settings) -> Option<BonusRules> {
 }
 
 fn passed_on_bps(rules: &Incentives) -> u32 {
-    rules.referral_bps.saturating_add(pot_bps(rules))
+    rules.referral_bps.saturating_add(bonus_pool_bps(rules))
 }
 
 fn rebates(rules: &Incentives) -> impl Iterator<Item = u32> {
-    let of_tiers = rules.tiers.iter().map(|tier| tier.rebate_bps);
-    of_tiers.chain(rules.address_rebates_bps.values().copied())
+    let tier_rebates = rules.tiers.iter().map(|tier| tier.rebate_bps);
+    tier_rebates.chain(rules.address_rebates_bps.values().copied())
 }
 
 /// Rejects rules that are out of range or could pay out more than the fees.
@@ -62,11 +62,11 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
         "could exceed fee income: referral_bps and the bonus's fee_part_bps must total at most \
          10000 (100%)",
     )?;
-    let (given, donated) = (set_aside_bps(settings), settings.donation_bps);
-    if given.saturating_add(donated) > WHOLE_BPS {
+    let (set_aside, donated) = (set_aside_bps(settings), settings.donation_bps);
+    if set_aside.saturating_add(donated) > WHOLE_BPS {
         let problem = format!(
             "could exceed fee income: the highest rebate, the referral commission and the bonus \
-             pool take {given} of 10000 basis points, and donation_bps takes {donated}"
+             pool take {set_aside} of 10000 basis points, and donation_bps takes {donated}"
         );
         return Err(invalid("incentives", problem));
     }
@@ -74,15 +74,15 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
 }
 
 fn check_rebates(rules: &Incentives) -> Result<(), Rejection> {
-    let (tiers, by_hand) = (&rules.tiers, &rules.address_rebates_bps);
+    let (tiers, manual) = (&rules.tiers, &rules.address_rebates_bps);
     let field = "incentives.tiers";
     require(tiers.len() <= TIERS_MAX, field, "must have at most 16 entries")?;
     let days_min = tiers.iter().map(|tier| tier.days_min).max().unwrap_or(0);
     let problem = "must not require more than 90 days";
     require(u64::from(days_min) <= LOYALTY_DAYS, field, problem)?;
     let (field, problem) = ("incentives.address_rebates_bps", "must have at most 200 entries");
-    require(by_hand.len() <= ADDRESS_REBATES_MAX, field, problem)?;
-    for address in by_hand.keys() {
+    require(manual.len() <= ADDRESS_REBATES_MAX, field, problem)?;
+    for address in manual.keys() {
         check_short_address(field, address)?;
     }
     require(

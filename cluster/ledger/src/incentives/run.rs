@@ -7,14 +7,14 @@
 use raftpool_proto::ledger::{CreditHead, CreditPhase, EntryKind};
 
 use super::period::{Period, day_of};
-use super::standing::LOYALTY_DAYS;
+use super::tier_metrics::LOYALTY_DAYS;
 use super::{bonus, fees, rebates, referrals};
 use crate::command::{CreditMiners, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::{Outcome, key};
 
 /// Number of miners after which a step ends. The addresses of one account are never split across
@@ -22,39 +22,39 @@ use crate::{Outcome, key};
 pub const MINERS_PER_STEP: usize = 32;
 
 pub(crate) fn step(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     _: &CreditMiners,
-) -> Result<Outcome, Stop> {
-    if !books.view().is_credit_due(books.time_ms)? {
+) -> Result<Outcome, CommandError> {
+    if !draft.view().is_credit_due(draft.time_ms)? {
         return Ok(Outcome::Done);
     }
-    let mut run = books.get_or_default(&key::credit_head())?;
+    let mut run = draft.get_or_default(&key::credit_head())?;
     if run.phase() == CreditPhase::Done {
-        let yesterday = day_of(books.time_ms) - 1;
-        recovery::begin_run(books, run.day, yesterday)?;
+        let yesterday = day_of(draft.time_ms) - 1;
+        recovery::begin_run(draft, run.day, yesterday)?;
         run.day = yesterday;
         if run.used_days.contains(&yesterday) {
-            books.put(key::credit_head(), &run);
+            draft.put(key::credit_head(), &run);
             return Ok(Outcome::Done);
         }
         run.rules = settings.incentives.as_deref().cloned();
-        if !bonus::is_held(books, settings)? {
-            bonus::open(books, &mut run)?;
+        if !bonus::is_held(draft, settings)? {
+            bonus::open(draft, &mut run)?;
         }
         run.set_phase(CreditPhase::Rebates);
     }
     let day = Subject::Day(run.day);
     let next = match run.phase() {
         CreditPhase::Done | CreditPhase::Rebates => {
-            books.begin_entry(EntryKind::RebatesPaid, day, "");
-            count_some(books, settings, &mut run)?.then_some(CreditPhase::Commissions)
+            draft.begin_entry(EntryKind::RebatesPaid, day, "");
+            process_next_miners(draft, settings, &mut run)?.then_some(CreditPhase::Commissions)
         }
         CreditPhase::Commissions => {
-            books.begin_entry(EntryKind::CommissionsPaid, day, "");
-            let is_last = referrals::pay_some(books, MINERS_PER_STEP)?;
+            draft.begin_entry(EntryKind::CommissionsPaid, day, "");
+            let is_last = referrals::pay_some(draft, MINERS_PER_STEP)?;
             if is_last {
-                rebates::return_rest(books, &mut run)?;
+                rebates::return_remainder(draft, &mut run)?;
             }
             is_last.then_some(match run.bonus {
                 Some(_) => CreditPhase::Bonus,
@@ -62,7 +62,7 @@ pub(crate) fn step(
             })
         }
         CreditPhase::Bonus => {
-            bonus::pay_some(books, &mut run, MINERS_PER_STEP)?.then_some(CreditPhase::Done)
+            bonus::pay_some(draft, &mut run, MINERS_PER_STEP)?.then_some(CreditPhase::Done)
         }
     };
     if let Some(next) = next {
@@ -70,24 +70,24 @@ pub(crate) fn step(
         run.last_miner = 0;
         run.rules = None;
     }
-    books.put(key::credit_head(), &run);
+    draft.put(key::credit_head(), &run);
     Ok(Outcome::Done)
 }
 
 /// Pays the rebates of the next miners and enters them into the bonus. Returns whether they were
 /// the last.
-fn count_some(
-    books: &mut Draft<'_>,
+fn process_next_miners(
+    draft: &mut Draft<'_>,
     settings: &Settings,
     run: &mut CreditHead,
-) -> Result<bool, Stop> {
-    let miners = books.get_or_default(&key::totals())?.miners;
+) -> Result<bool, CommandError> {
+    let miners = draft.get_or_default(&key::totals())?.miners;
     let (day, rules) = (run.day, run.rules.clone().unwrap_or_default());
     let mut seen = 0;
     while seen < MINERS_PER_STEP && run.last_miner < miners {
         run.last_miner += 1;
-        let address = books.view().address_of(run.last_miner)?;
-        let miner = books.get_or_default(&key::miner(&address))?;
+        let address = draft.view().address_of(run.last_miner)?;
+        let miner = draft.get_or_default(&key::miner(&address))?;
         let bonus = run.bonus.as_ref();
         let last_day = day_of(miner.last_share_ms);
         let may_share = bonus.is_some_and(|due| last_day >= due.first_day);
@@ -96,13 +96,13 @@ fn count_some(
             continue;
         }
         let period = Period::ending(day, LOYALTY_DAYS);
-        let mut party = books.view().party(&address, period)?;
+        let mut party = draft.view().party(&address, period)?;
         seen += party.len();
         // An address that moves to another account during the run counts towards only one of them.
         party.retain(|member| member.miner.counted_day != day);
-        rebates::pay(books, &rules, run, &party)?;
+        rebates::pay(draft, &rules, run, &party)?;
         if let Some(bonus) = &mut run.bonus {
-            bonus::enter(books, bonus, &party, settings)?;
+            bonus::enter(draft, bonus, &party, settings)?;
         }
     }
     Ok(run.last_miner == miners)

@@ -10,7 +10,7 @@ use crate::arithmetic::{basis_points, share_of};
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::reader::LedgerView;
-use crate::record::{count, wide};
+use crate::record::{count, decode_u128};
 use crate::scan::Scan;
 use crate::{StateError, key};
 
@@ -40,15 +40,15 @@ pub(crate) fn check(
         due += i128::from(commission.amount_atomic);
         Ok(())
     })?;
-    let (kept, found) = (amount(accounts, Account::Incentives), set_aside(scan)?);
+    let (stored, found) = (amount(accounts, Account::Incentives), set_aside(scan)?);
     scan.check_equal(
         "L13",
         || "funds set aside for incentives".into(),
-        kept,
+        stored,
         found + unassigned_fee_atomic + due,
     );
 
-    let (mut booked, mut paid) = (Paid::default(), Paid::default());
+    let (mut journaled, mut paid) = (Paid::default(), Paid::default());
     // The summary of a day is complete only once all of its entries are pruned.
     if let Some(running) = scan.load(key::credit_head())?.bonus {
         end_day = end_day.min(running.last_day);
@@ -56,7 +56,7 @@ pub(crate) fn check(
     scan.each(key::journal_entries_from(0), |_, entry| {
         let amount = entry.amounts.get(&Account::Mature.into());
         if let Some(amount) = amount.filter(|_| entry.day > 0) {
-            booked.add(entry.day, entry.kind(), *amount);
+            journaled.add(entry.day, entry.kind(), *amount);
             end_day = end_day.min(entry.day);
         }
         Ok(())
@@ -67,7 +67,7 @@ pub(crate) fn check(
     scan.each(key::credit_summaries_after(after_day), |key, summary| {
         let day = key::number_after_kind(key).unwrap_or_default();
         for (kind, amount) in summary.entries_atomic {
-            booked.add(day, EntryKind::try_from(kind).unwrap_or_default(), amount);
+            journaled.add(day, EntryKind::try_from(kind).unwrap_or_default(), amount);
         }
         paid.add(day, EntryKind::RebatesPaid, summary.rebates_atomic);
         paid.add(day, EntryKind::CommissionsPaid, summary.commissions_atomic);
@@ -80,13 +80,13 @@ pub(crate) fn check(
     })?;
     check_credits(scan, due - pruned_due, &mut paid)?;
     check_bonuses(scan, after_day, &mut paid)?;
-    scan.check_equal("L14", || "credits by day".into(), booked, paid);
+    scan.check_equal("L14", || "credits by day".into(), journaled, paid);
     check_referrers(scan, after_day, known)
 }
 
 fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
-    let rests = scan.load(key::credit_head())?.rest_atomic.into_values();
-    let mut sum: i128 = rests.map(i128::from).sum();
+    let remainders = scan.load(key::credit_head())?.rest_atomic.into_values();
+    let mut sum: i128 = remainders.map(i128::from).sum();
     scan.each(key::miners_after(None), |_, miner| {
         let amounts = open_fees(&miner).flat_map(|fees| fees.set_aside_atomic.values());
         sum += amounts.copied().map(i128::from).sum::<i128>();
@@ -98,13 +98,13 @@ fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
 fn check_credits(scan: &mut Scan<'_>, due: i128, paid: &mut Paid) -> Result<(), StateError> {
     let (mut unpaid, mut wrong) = (0, 0_u64);
     scan.each(key::credits(), |_, credit| {
-        let (day, most) = (credit.day, credit.set_aside_atomic);
+        let (day, cap) = (credit.day, credit.set_aside_atomic);
         paid.add(day, EntryKind::RebatesPaid, credit.rebate_atomic);
         paid.add(day, EntryKind::CommissionsPaid, credit.commission_atomic);
         unpaid += i128::from(credit.to_referrer_atomic) - i128::from(credit.commission_atomic);
-        let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(most);
+        let rebate = basis_points(credit.fee_atomic, credit.rebate_bps).min(cap);
         let passed_on = u128::from(credit.to_referrer_atomic) + u128::from(credit.to_pot_atomic);
-        let is_covered = passed_on <= u128::from(most - rebate) && most <= credit.fee_atomic;
+        let is_covered = passed_on <= u128::from(cap - rebate) && cap <= credit.fee_atomic;
         wrong += u64::from(credit.rebate_atomic != rebate || !is_covered);
         Ok(())
     })?;
@@ -121,20 +121,21 @@ fn check_bonuses(scan: &mut Scan<'_>, after_day: u64, paid: &mut Paid) -> Result
     })?;
     let mut parts = 0;
     for bonus in bonuses {
-        let (day, shared_work) = (bonus.last_day, wide(&bonus.shared_work)?);
+        let (day, shared_work) = (bonus.last_day, decode_u128(&bonus.shared_work)?);
         let (mut addresses, mut work, mut amount) = (0, 0_u128, 0);
         scan.each(key::bonus_parts_after(day, None), |_, part| {
             addresses += 1;
-            work = work.saturating_add(wide(&part.work)?);
+            work = work.saturating_add(decode_u128(&part.work)?);
             paid.add(day, EntryKind::BonusPaid, part.amount_atomic);
             if part.amount_atomic > 0 {
-                amount += u128::from(share_of(bonus.pot_atomic, wide(&part.work)?, shared_work));
+                amount +=
+                    u128::from(share_of(bonus.pot_atomic, decode_u128(&part.work)?, shared_work));
             }
             Ok(())
         })?;
-        let kept = (bonus.addresses, shared_work, bonus.paid_atomic.into());
-        let what = || format!("addresses, work and amount of the bonus for day {day}");
-        scan.check_equal("L14", what, kept, (addresses, work, amount));
+        let stored = (bonus.addresses, shared_work, bonus.paid_atomic.into());
+        let label = || format!("addresses, work and amount of the bonus for day {day}");
+        scan.check_equal("L14", label, stored, (addresses, work, amount));
         parts += addresses;
     }
     let found = count(scan.state, key::parts_of_bonuses_after(after_day))?;
@@ -163,8 +164,8 @@ fn check_referrers(
         wrong.extend((earned != u128::from(referrer.earned_atomic)).then_some(user_id));
         Ok(())
     })?;
-    let what = || "users with inconsistent commission totals".into();
-    scan.check_equal("L10", what, Vec::new(), wrong);
+    let label = || "users with inconsistent commission totals".into();
+    scan.check_equal("L10", label, Vec::new(), wrong);
     Ok(())
 }
 

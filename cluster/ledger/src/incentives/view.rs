@@ -6,11 +6,11 @@ use super::bonus::period_of;
 use super::fees::open_fees;
 use super::period::{Period, day_of};
 use super::rules::bonus_of;
-use super::standing::{Days, LOYALTY_DAYS, Progress, Standing, mark};
+use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Progress, TierMetrics, min_bonus_work};
 use crate::command::BonusRules;
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, wide};
+use crate::record::{damaged, decode_u128};
 
 /// Progress of the daily run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub struct NextBonus {
     /// The current week or month.
     pub period: Period,
     /// Current balance of the bonus pool.
-    pub pot_atomic: u128,
+    pub bonus_pool_atomic: u128,
     /// The pool's work in the period so far, in expected hashes.
     pub pool_work: u128,
     /// Minimum work to qualify, based on the pool's work so far.
@@ -51,7 +51,7 @@ pub struct Bonus {
     /// Number of qualifying addresses.
     pub addresses: u64,
     /// Balance of the bonus pool when payment started.
-    pub pot_atomic: u64,
+    pub bonus_pool_atomic: u64,
     /// Amount paid; 0 if the bonus pool was below its minimum.
     pub paid_atomic: u64,
 }
@@ -76,17 +76,17 @@ impl LedgerView<'_> {
 
     /// Returns the metrics of an address at the end of `day`, combined with the other addresses
     /// that its account currently owns.
-    pub fn standing(&self, address: &str, day: u64) -> Result<Standing> {
+    pub fn tier_metrics(&self, address: &str, day: u64) -> Result<TierMetrics> {
         let party = self.party(address, Period::ending(day, LOYALTY_DAYS))?;
-        Ok(Days::of(&party).standing(day, party.len()))
+        Ok(DailyWork::combine(&party).tier_metrics(day, party.len()))
     }
 
     /// Returns the progress of an address's party towards a bonus over `period`.
     pub fn bonus_progress(&self, address: &str, period: Period) -> Result<Progress> {
         let pool_address = self.settings()?.unwrap_or_default().pool_address;
         let party = self.party(address, period)?;
-        let members = party.iter().filter(|each| each.may_share(&pool_address));
-        Ok(Days::of(members).progress(period))
+        let members = party.iter().filter(|each| each.is_bonus_eligible(&pool_address));
+        Ok(DailyWork::combine(members).progress(period))
     }
 
     /// Returns a miner's fees that await a daily run.
@@ -101,7 +101,7 @@ impl LedgerView<'_> {
         let (miner, before) = (self.number_of(address)?, before.unwrap_or(u64::MAX));
         let end_day = self.boundary()?.end_day;
         let recent = key::credits_between(miner, end_day, before);
-        let mut credits = self.page_back(recent, limit, |_, credit| Ok(credit))?;
+        let mut credits = self.page_rev(recent, limit, |_, credit| Ok(credit))?;
         let old = self.archived_credits(miner, 0..before.min(end_day), limit - credits.len())?;
         credits.extend(old.into_iter().map(|(credit, _)| credit));
         Ok(credits)
@@ -152,7 +152,7 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<Vec<Commission>> {
         let range = key::commissions_below(user_id, before);
-        self.page_back(range, limit, |_, commission| Ok(commission))
+        self.page_rev(range, limit, |_, commission| Ok(commission))
     }
 
     /// Returns the referral that an address is bound to, if any.
@@ -165,20 +165,20 @@ impl LedgerView<'_> {
         let Some(rules) = self.settings()?.as_ref().and_then(bonus_of) else {
             return Ok(None);
         };
-        let period = Period::around(rules.period(), day_of(now_ms));
+        let period = Period::containing(rules.period(), day_of(now_ms));
         let pool_work = self.pool_work(period)?;
         Ok(Some(NextBonus {
             rules,
             period,
-            pot_atomic: self.accounts()?.bonus_atomic,
+            bonus_pool_atomic: self.accounts()?.bonus_atomic,
             pool_work,
-            mark_work: mark(&rules, pool_work),
+            mark_work: min_bonus_work(&rules, pool_work),
         }))
     }
 
     /// Returns the completed bonuses whose period ended before day `before`, newest first.
     pub fn bonuses(&self, before: Option<u64>, limit: usize) -> Result<Vec<Bonus>> {
-        self.page_back(key::bonuses_below(before), limit, |_, row| read(&row))
+        self.page_rev(key::bonuses_below(before), limit, |_, row| read(&row))
     }
 
     /// Returns the bonus whose period ended on `last_day`, once its payment has started.
@@ -214,7 +214,7 @@ impl LedgerView<'_> {
         Ok(BonusPart {
             miner_number,
             miner: self.address_of(miner_number)?,
-            work: wide(&part.work)?,
+            work: decode_u128(&part.work)?,
             amount_atomic: part.amount_atomic,
         })
     }
@@ -226,15 +226,15 @@ impl LedgerView<'_> {
 }
 
 fn read(bonus: &row::Bonus) -> Result<Bonus> {
-    let (rules, pool_work) = (bonus.rules.unwrap_or_default(), wide(&bonus.pool_work)?);
+    let (rules, pool_work) = (bonus.rules.unwrap_or_default(), decode_u128(&bonus.pool_work)?);
     Ok(Bonus {
         rules,
         period: period_of(bonus),
         pool_work,
-        mark_work: mark(&rules, pool_work),
-        shared_work: wide(&bonus.shared_work)?,
+        mark_work: min_bonus_work(&rules, pool_work),
+        shared_work: decode_u128(&bonus.shared_work)?,
         addresses: bonus.addresses,
-        pot_atomic: bonus.pot_atomic,
+        bonus_pool_atomic: bonus.pot_atomic,
         paid_atomic: bonus.paid_atomic,
     })
 }

@@ -9,7 +9,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::PAID_HOUR_MS;
-use super::view::EntryPlace;
+use super::view::JournalEntryId;
 use crate::accounts::MINERS_ACCOUNTS;
 use crate::key::{self, Key, Range};
 use crate::record::{damaged, each, each_key};
@@ -31,10 +31,10 @@ pub(crate) fn check(
     let closed_end = first_growing_index(scan, &head)?;
     let checkpoint = checkpoint.filter(|it| (pruned_end..=closed_end).contains(&it.end_index));
     let mut found = match checkpoint {
-        Some(sums) => Found::resumed(sums),
-        None => Found::pruned(scan, &archive)?,
+        Some(sums) => ScanTotals::resumed(sums),
+        None => ScanTotals::pruned(scan, &archive)?,
     };
-    let (mut first, mut closed, mut count): (Option<EntryPlace>, _, u64) = (None, None, 0);
+    let (mut first, mut closed, mut count): (Option<JournalEntryId>, _, u64) = (None, None, 0);
     let entries = key::journal_entries_from(checkpoint.map_or(0, |sums| sums.end_index));
     let state = scan.state;
     each(state, entries, Direction::Ascending, |key, entry| {
@@ -49,23 +49,23 @@ pub(crate) fn check(
         Ok(ControlFlow::Continue(()))
     })?;
     let closed = closed.unwrap_or_else(|| found.sums_below(closed_end));
-    let kept = accounts.amounts.iter();
-    let kept = kept.map(|(account, amount)| (*account, i128::from(*amount)));
+    let stored = accounts.amounts.iter();
+    let stored = stored.map(|(account, amount)| (*account, i128::from(*amount)));
     scan.check_equal(
         "L11",
         || "accounts according to the journal".into(),
-        without_zeros(kept.collect()),
+        without_zeros(stored.collect()),
         without_zeros(found.sums),
     );
-    check_miners(scan, found.of_miners)?;
+    check_miners(scan, found.by_miner)?;
     let pruned_end = (pruned_end, EntryKind::EntryUnspecified);
-    let present = match found.looked_up {
+    let present = match found.present_keys {
         Some(present) => present,
-        None => all_marks(state, first.unwrap_or(pruned_end).min(pruned_end))?,
+        None => index_digests(state, first.unwrap_or(pruned_end).min(pruned_end))?,
     };
     for ((index, present), expected) in INDEXES.into_iter().zip(present).zip(found.marks) {
-        let what = || format!("journal index by {index}");
-        scan.check_equal("L10", what, present, expected);
+        let label = || format!("journal index by {index}");
+        scan.check_equal("L10", label, present, expected);
     }
     Ok((closed, count))
 }
@@ -90,59 +90,66 @@ enum Index {
 }
 
 /// Ignores the block and payout index keys of pruned entries, which precede `first_stored`.
-fn all_marks(state: &dyn StateRead, first_stored: EntryPlace) -> Result<[Marks; 4], StateError> {
+fn index_digests(
+    state: &dyn StateRead,
+    first_stored: JournalEntryId,
+) -> Result<[KeyDigest; 4], StateError> {
     let is_stored = |key: &[u8]| key::entry_at_end(key).is_none_or(|it| it >= first_stored);
     Ok([
-        Marks::of(state, key::statements(), |_| true)?,
-        Marks::of(state, key::journals_of_blocks(), is_stored)?,
-        Marks::of(state, key::journals_of_payouts(), is_stored)?,
-        Marks::of(state, key::journal_times_from(0), |_| true)?,
+        KeyDigest::from_range(state, key::statements(), |_| true)?,
+        KeyDigest::from_range(state, key::journals_of_blocks(), is_stored)?,
+        KeyDigest::from_range(state, key::journals_of_payouts(), is_stored)?,
+        KeyDigest::from_range(state, key::journal_times_from(0), |_| true)?,
     ])
 }
 
 /// The sums of the scanned entries, and their expected index keys.
 #[derive(Default)]
-struct Found {
+struct ScanTotals {
     sums: Amounts,
-    of_miners: BTreeMap<u64, Amounts>,
+    by_miner: BTreeMap<u64, Amounts>,
     /// Sums of the next entry's lines that are already pruned.
     pruned_lines: Amounts,
-    marks: [Marks; 4],
+    marks: [KeyDigest; 4],
     /// The expected keys that exist. Set after a checkpoint, when keys are looked up individually
     /// instead of scanning whole indexes.
-    looked_up: Option<[Marks; 4]>,
+    present_keys: Option<[KeyDigest; 4]>,
     /// All entries of one command share one key in the time index.
     last_index: u64,
 }
 
-impl Found {
+impl ScanTotals {
     fn pruned(scan: &Scan<'_>, archive: &row::ArchiveHead) -> Result<Self, StateError> {
         let mut found = Self::default();
         add(&mut found.sums, &archive.amounts);
         add(&mut found.pruned_lines, &archive.partial_amounts);
         scan.each(key::miner_summaries(), |key, summary| {
             let miner = key::number_after_kind(key).ok_or_else(|| damaged("miner summary"))?;
-            add(found.of_miners.entry(miner).or_default(), &summary.amounts);
+            add(found.by_miner.entry(miner).or_default(), &summary.amounts);
             Ok(())
         })?;
         Ok(found)
     }
 
     fn resumed(checkpoint: &row::JournalSums) -> Self {
-        let mut found = Self { looked_up: Some(Default::default()), ..Self::default() };
+        let mut found = Self { present_keys: Some(Default::default()), ..Self::default() };
         add(&mut found.sums, &checkpoint.amounts);
         for (miner, sums) in &checkpoint.miners {
-            add(found.of_miners.entry(*miner).or_default(), &sums.amounts);
+            add(found.by_miner.entry(*miner).or_default(), &sums.amounts);
         }
         found
     }
 
     fn sums_below(&self, end_index: u64) -> row::JournalSums {
-        let miners = self.of_miners.iter().map(|(miner, amounts)| {
-            let amounts = narrowed(amounts);
+        let miners = self.by_miner.iter().map(|(miner, amounts)| {
+            let amounts = to_i64_amounts(amounts);
             (*miner, row::MinerSums { amounts })
         });
-        row::JournalSums { end_index, amounts: narrowed(&self.sums), miners: miners.collect() }
+        row::JournalSums {
+            end_index,
+            amounts: to_i64_amounts(&self.sums),
+            miners: miners.collect(),
+        }
     }
 
     fn require<R>(
@@ -152,7 +159,7 @@ impl Found {
         key: &Key<R>,
     ) -> Result<(), StateError> {
         self.marks[index as usize].add(key.as_bytes());
-        if let Some(present) = &mut self.looked_up
+        if let Some(present) = &mut self.present_keys
             && state.get(key.as_bytes())?.is_some()
         {
             present[index as usize].add(key.as_bytes());
@@ -162,20 +169,20 @@ impl Found {
 }
 
 /// An overflowing sum makes the checkpoint incorrect, which only forces a full verification.
-fn narrowed(amounts: &Amounts) -> BTreeMap<i32, i64> {
+fn to_i64_amounts(amounts: &Amounts) -> BTreeMap<i32, i64> {
     let narrow = |(account, sum): (&i32, &i128)| (*account, i64::try_from(*sum).unwrap_or(0));
     amounts.iter().map(narrow).collect()
 }
 
 /// An order-independent digest of keys: their count and the sum of their hashes.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Marks {
+struct KeyDigest {
     count: u64,
     hashes: u128,
 }
 
-impl Marks {
-    fn of<R>(
+impl KeyDigest {
+    fn from_range<R>(
         state: &dyn StateRead,
         range: Range<R>,
         counts: impl Fn(&[u8]) -> bool,
@@ -203,11 +210,11 @@ fn check_entry(
     scan: &mut Scan<'_>,
     key: &[u8],
     entry: &row::JournalEntry,
-    found: &mut Found,
+    found: &mut ScanTotals,
 ) -> Result<(), StateError> {
     let (index, kind) = (entry.index, entry.kind());
-    let what = || "journal entry key".into();
-    scan.check_equal("L10", what, key::entry_at_end(key), Some((index, kind)));
+    let label = || "journal entry key".into();
+    scan.check_equal("L10", label, key::entry_at_end(key), Some((index, kind)));
     add(&mut found.sums, &entry.amounts);
     let sum: i128 = entry.amounts.values().copied().map(i128::from).sum();
     scan.check_equal("L1", || format!("journal entry at index {index}"), 0, sum);
@@ -232,29 +239,29 @@ fn check_entry(
 fn check_lines(
     scan: &mut Scan<'_>,
     entry: &row::JournalEntry,
-    found: &mut Found,
+    found: &mut ScanTotals,
 ) -> Result<(), StateError> {
     let (index, kind) = (entry.index, entry.kind());
     let mut lines = std::mem::take(&mut found.pruned_lines);
     scan.each(key::journal_lines(index, kind, 0), |key, line| {
         let miner = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;
         add(&mut lines, &line.amounts);
-        add(found.of_miners.entry(miner).or_default(), &line.amounts);
+        add(found.by_miner.entry(miner).or_default(), &line.amounts);
         let mark = key::statement(miner, index, kind);
         found.require(scan.state, Index::Miner, &mark)
     })?;
     for account in MINERS_ACCOUNTS.map(i32::from) {
-        let kept = entry.amounts.get(&account).copied().unwrap_or_default();
+        let stored = entry.amounts.get(&account).copied().unwrap_or_default();
         let sum = lines.get(&account).copied().unwrap_or_default();
-        let what = || format!("lines for account {account} in the journal entry at index {index}");
-        scan.check_equal("L11", what, i128::from(kept), sum);
+        let label = || format!("lines for account {account} in the journal entry at index {index}");
+        scan.check_equal("L11", label, i128::from(stored), sum);
     }
     Ok(())
 }
 
 fn check_miners(
     scan: &mut Scan<'_>,
-    mut of_miners: BTreeMap<u64, Amounts>,
+    mut by_miner: BTreeMap<u64, Amounts>,
 ) -> Result<(), StateError> {
     let (state, range) = (scan.state, key::miners_after(None));
     each(state, range, Direction::Ascending, |_, miner| {
@@ -268,7 +275,7 @@ fn check_miners(
         let own = own.chain([-i128::from(miner.debt_atomic)]);
         let own = own.chain([miner.selling_atomic, miner.sold_atomic].map(i128::from));
         let accounts = MINERS_ACCOUNTS.map(i32::from).into_iter();
-        let found = of_miners.remove(&miner.number).unwrap_or_default();
+        let found = by_miner.remove(&miner.number).unwrap_or_default();
         scan.check_equal(
             "L11",
             || format!("accounts of miner {} according to the journal", miner.number),
@@ -277,10 +284,10 @@ fn check_miners(
         );
         Ok(ControlFlow::Continue(()))
     })?;
-    for (number, amounts) in of_miners {
-        let nothing = Amounts::new();
-        let what = || format!("journal lines of unknown miner {number}");
-        scan.check_equal("L11", what, nothing, amounts);
+    for (number, amounts) in by_miner {
+        let empty = Amounts::new();
+        let label = || format!("journal lines of unknown miner {number}");
+        scan.check_equal("L11", label, empty, amounts);
     }
     Ok(())
 }

@@ -8,15 +8,15 @@ use raftpool_proto::ledger as row;
 use crate::command::Account;
 use crate::key::{self, Mark, Range};
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, keys, wide};
+use crate::record::{damaged, decode_u128, keys};
 
 pub use row::EntryKind;
 
 /// Maximum number of entries that one account query scans.
-pub const ENTRIES_LOOKED_AT: usize = 10_000;
+pub const ENTRIES_SCANNED_MAX: usize = 10_000;
 
 /// The log index and kind of an entry, which also define the journal's order.
-pub type EntryPlace = (u64, EntryKind);
+pub type JournalEntryId = (u64, EntryKind);
 
 /// A balanced set of account changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub struct JournalLine {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JournalQuery {
     /// All entries after the given one.
-    After(Option<EntryPlace>),
+    After(Option<JournalEntryId>),
     /// Entries that began at or after this ledger time.
     Since(u64),
     /// Entries about a block.
@@ -81,8 +81,10 @@ impl LedgerView<'_> {
                 let first = self.first_entry_since(time_ms)?;
                 first.map_or(Ok(Vec::new()), |first| self.entries(first, None, limit))
             }
-            JournalQuery::Block(number) => self.entries_of(key::journals_of_block(number), limit),
-            JournalQuery::Payout(id) => self.entries_of(key::journals_of_payout(id), limit),
+            JournalQuery::Block(number) => {
+                self.indexed_entries(key::journals_of_block(number), limit)
+            }
+            JournalQuery::Payout(id) => self.indexed_entries(key::journals_of_payout(id), limit),
         }
     }
 
@@ -94,17 +96,17 @@ impl LedgerView<'_> {
     pub fn journal_of_account(
         &self,
         account: Account,
-        after: Option<EntryPlace>,
+        after: Option<JournalEntryId>,
         limit: usize,
-    ) -> Result<(Vec<JournalEntry>, Option<EntryPlace>)> {
+    ) -> Result<(Vec<JournalEntry>, Option<JournalEntryId>)> {
         let (index, kind) = after.unzip();
-        let (mut entries, mut looked_at, mut last, mut has_more) = (Vec::new(), 0, None, false);
+        let (mut entries, mut scanned, mut last, mut has_more) = (Vec::new(), 0, None, false);
         self.each_entry(index.unwrap_or(0), kind, |entry| {
-            has_more = entries.len() == limit || looked_at == ENTRIES_LOOKED_AT;
+            has_more = entries.len() == limit || scanned == ENTRIES_SCANNED_MAX;
             if has_more {
                 return Ok(ControlFlow::Break(()));
             }
-            looked_at += 1;
+            scanned += 1;
             last = Some((entry.index, entry.kind()));
             if entry.amounts.contains_key(&account.into()) {
                 entries.push(read_entry(entry)?);
@@ -138,9 +140,9 @@ impl LedgerView<'_> {
             return Ok(Vec::new());
         };
         let lines = self.statement_lines(miner.number, before.unwrap_or(u64::MAX), limit)?;
-        let (places, lines): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
+        let (ids, lines): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
         let mut statement = Vec::with_capacity(lines.len());
-        for (entry, line) in self.entries_at(&places)?.into_iter().zip(lines) {
+        for (entry, line) in self.entries_at(&ids)?.into_iter().zip(lines) {
             let line = read_line(miner.number, address.to_owned(), line)?;
             statement.push((read_entry(entry)?, line));
         }
@@ -181,11 +183,11 @@ impl LedgerView<'_> {
     }
 
     /// Returns the entries that a range of index keys refers to.
-    fn entries_of(&self, index: Range<Mark>, limit: usize) -> Result<Vec<JournalEntry>> {
+    fn indexed_entries(&self, index: Range<Mark>, limit: usize) -> Result<Vec<JournalEntry>> {
         let marks = keys(self.state, index, limit)?;
-        let places = marks.iter().take(limit);
-        let places: Option<Vec<_>> = places.map(|it| key::entry_at_end(it.as_bytes())).collect();
-        let entries = self.entries_at(&places.ok_or_else(|| damaged("journal entry key"))?)?;
+        let ids = marks.iter().take(limit);
+        let ids: Option<Vec<_>> = ids.map(|it| key::entry_at_end(it.as_bytes())).collect();
+        let entries = self.entries_at(&ids.ok_or_else(|| damaged("journal entry key"))?)?;
         entries.into_iter().map(read_entry).collect()
     }
 
@@ -220,7 +222,7 @@ fn read_line(miner_number: u64, miner: String, line: row::JournalLine) -> Result
         miner,
         amounts: read_amounts(line.amounts)?,
         shares: line.shares,
-        score: wide(&line.score)?,
+        score: decode_u128(&line.score)?,
         fee_atomic: line.fee_atomic,
     })
 }

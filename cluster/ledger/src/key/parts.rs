@@ -37,7 +37,7 @@ pub(crate) fn token_owner(key: &[u8]) -> Option<&[u8]> {
 }
 
 /// Returns the key of the ban that an expiry index key refers to.
-pub(crate) fn ban_of_end(end: &Key<Mark>) -> Key<row::Ban> {
+pub(crate) fn ban_from_expiry_key(end: &Key<Mark>) -> Key<row::Ban> {
     let worker = end.as_bytes().get(PREFIX + 1 + 8..);
     BAN.prefix(worker.unwrap_or_default())
 }
@@ -64,17 +64,17 @@ mod tests {
     use crate::key::*;
 
     #[test]
-    fn parts_are_read_back() {
+    fn key_parts_round_trip() {
         let balance = balance(7, "x").into_bytes();
         assert_eq!(number_after_kind(&balance), Some(7));
         assert_eq!(text_after_number(&balance), b"x");
         assert_eq!(worker_name(worker("ab", "rig").as_bytes(), "ab"), b"rig");
         assert_eq!(token_owner(token("ab", &[7; 8]).as_bytes()), Some(&b"ab"[..]));
-        assert!(ban_of_end(&ban_end(5, "ab", "rig")) == ban("ab", "rig"));
+        assert!(ban_from_expiry_key(&ban_end(5, "ab", "rig")) == ban("ab", "rig"));
         let entry = EntryKind::PayoutConfirmed;
-        let place = |key: Key<Mark>| entry_at_end(key.as_bytes());
-        assert_eq!(place(statement(3, 9, entry)), Some((9, entry)));
-        assert_eq!(place(journal_of_block(3, 9, entry)), Some((9, entry)));
+        let entry_id = |key: Key<Mark>| entry_at_end(key.as_bytes());
+        assert_eq!(entry_id(statement(3, 9, entry)), Some((9, entry)));
+        assert_eq!(entry_id(journal_of_block(3, 9, entry)), Some((9, entry)));
         let line = journal_line(9, entry, 3).into_bytes();
         assert_eq!(miner_of_line(&line), Some(3));
     }

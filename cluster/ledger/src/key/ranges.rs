@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_one_name_never_lie_inside_the_range_of_another() {
+    fn key_ranges_of_different_names_are_disjoint() {
         let all = workers_after("ab", None);
         assert!(contains(&all, &worker("ab", "")));
         assert!(contains(&all, &worker("ab", "\u{10ffff}")));
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_of_an_entry_are_no_others() {
+    fn line_range_excludes_other_entries() {
         let entry = EntryKind::PayoutConfirmed;
         let lines = journal_lines(9, entry, 2);
         assert!(contains(&lines, &journal_line(9, entry, 3)));
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_of_one_owner_are_no_other_ones() {
+    fn span_ranges_of_different_owners_are_disjoint() {
         let owners = [
             Owner::Pool,
             Owner::Miner(1),

@@ -40,7 +40,7 @@ impl<R> Kind<R> {
         let mut bytes = Vec::with_capacity(PREFIX + 72);
         bytes.extend_from_slice(&CoinId::DEFAULT.number().to_be_bytes());
         bytes.extend_from_slice(self.tag);
-        Key::of(bytes)
+        Key::from_bytes(bytes)
     }
 
     /// Returns the prefix of the keys with this first part.
@@ -178,7 +178,7 @@ pub struct Key<R> {
 
 impl<R> Key<R> {
     /// Wraps a raw key from a scan of records of this type.
-    pub(crate) fn of(bytes: Vec<u8>) -> Self {
+    pub(crate) fn from_bytes(bytes: Vec<u8>) -> Self {
         let record = PhantomData;
         Self { bytes, record }
     }
@@ -200,7 +200,7 @@ impl<R> Key<R> {
 
 impl Key<Span> {
     /// Returns the step and span number at the end of the key.
-    pub(crate) fn place(&self) -> Option<(Step, u64)> {
+    pub(crate) fn step_and_number(&self) -> Option<(Step, u64)> {
         let (rest, number) = self.bytes.split_last_chunk()?;
         let step = Step::ALL.get(usize::from(*rest.last()?))?;
         Some((*step, u64::from_be_bytes(*number)))
@@ -211,7 +211,7 @@ impl Key<Span> {
         let mut bytes = self.bytes.clone();
         bytes.truncate(bytes.len().saturating_sub(size_of::<u64>()));
         number.push(&mut bytes);
-        Self::of(bytes)
+        Self::from_bytes(bytes)
     }
 }
 
@@ -238,12 +238,12 @@ impl<R> Range<R> {
         // The first byte belongs to the coin and is never 0xff, so some byte can always be
         // incremented.
         while let Some(last) = end.pop() {
-            if let Some(raised) = last.checked_add(1) {
-                end.push(raised);
+            if let Some(incremented) = last.checked_add(1) {
+                end.push(incremented);
                 break;
             }
         }
-        Self::between(start, Key::of(end))
+        Self::between(start, Key::from_bytes(end))
     }
 
     /// Excludes the keys before `start`.

@@ -83,7 +83,7 @@ pub(crate) fn chosen_worker<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
     key.get(PREFIX + 8 + 2 + address.len()..).unwrap_or_default()
 }
 
-pub(crate) fn notice_settings_after(user: Option<u64>) -> Range<row::NoticeSettings> {
+pub(crate) fn notification_settings_after(user: Option<u64>) -> Range<row::NoticeSettings> {
     NOTICE_SETTINGS.all().after(user.map(notice_settings))
 }
 
@@ -91,23 +91,23 @@ pub(crate) fn mailboxes(fingerprint: &[u8]) -> Range<Reference> {
     Range::between(mailbox(fingerprint, 0), mailbox(fingerprint, u64::MAX).next())
 }
 
-pub(crate) fn notices() -> Range<row::Notice> {
+pub(crate) fn notifications() -> Range<row::Notice> {
     NOTICE.all()
 }
 
-pub(crate) fn notice_indexes() -> [Range<Reference>; 5] {
+pub(crate) fn notification_indexes() -> [Range<Reference>; 5] {
     [NOTICE_DUE, NOTICE_ENDED, USER_NOTICE, REPORT_END, MAILBOX].map(|index| index.all())
 }
 
-pub(crate) fn notices_due_until(time_ms: u64) -> Range<Reference> {
+pub(crate) fn notifications_due_until(time_ms: u64) -> Range<Reference> {
     until(&NOTICE_DUE, time_ms)
 }
 
-pub(crate) fn notices_ended() -> Range<Reference> {
+pub(crate) fn notifications_ended() -> Range<Reference> {
     NOTICE_ENDED.all()
 }
 
-pub(crate) fn user_notices_below(user: u64, id: Option<u64>) -> Range<Reference> {
+pub(crate) fn user_notifications_below(user: u64, id: Option<u64>) -> Range<Reference> {
     USER_NOTICE.under(user).below(id.map(|id| user_notice(user, id)))
 }
 

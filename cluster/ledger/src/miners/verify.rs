@@ -7,7 +7,7 @@ use raftpool_proto::ledger as row;
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::key::{self, Key};
-use crate::record::{text, wide};
+use crate::record::{decode_u128, text};
 use crate::scan::Scan;
 use crate::{StateError, miners};
 
@@ -35,7 +35,7 @@ pub(crate) fn check(
         sums.paid += u128::from(miner.paid_atomic);
         sums.network_fees += u128::from(miner.network_fees_atomic);
         sums.shares += miner.shares;
-        sums.work += wide(&miner.work)?;
+        sums.work += decode_u128(&miner.work)?;
         sums.miners += 1;
         miners.push((text(key::text_after_kind(key))?, miner));
         Ok(())
@@ -47,9 +47,9 @@ pub(crate) fn check(
         check_miner(scan, address, miner)?;
         numbers.insert(key::miner_number(miner.number).into_bytes());
         let known = scan.load(key::miner_number(miner.number))?;
-        let what = || format!("miner number {}", miner.number);
-        scan.check_equal("L10", what, known.address.as_str(), address.as_str());
-        balances.extend(miners::listing(address, miner).map(Key::into_bytes));
+        let label = || format!("miner number {}", miner.number);
+        scan.check_equal("L10", label, known.address.as_str(), address.as_str());
+        balances.extend(miners::balance_index_key(address, miner).map(Key::into_bytes));
     }
     let known = scan.keys(key::miner_numbers())?;
     scan.check_equal("L10", || "miner numbers".into(), known, numbers);
@@ -73,34 +73,34 @@ fn check_sums(
         (Account::Paid, sums.paid),
         (Account::NetworkFees, sums.network_fees),
     ] {
-        let kept = amount(accounts, account);
+        let stored = amount(accounts, account);
         let found = i128::try_from(found).unwrap_or(i128::MAX);
-        scan.check_equal("L1", || format!("sum of {account:?}"), kept, found);
+        scan.check_equal("L1", || format!("sum of {account:?}"), stored, found);
     }
     scan.check_equal("L10", || "number of miners".into(), totals.miners, sums.miners);
     scan.check_equal("L10", || "number of shares".into(), totals.shares, sums.shares);
-    scan.check_equal("L10", || "work".into(), wide(&totals.work)?, sums.work);
+    scan.check_equal("L10", || "work".into(), decode_u128(&totals.work)?, sums.work);
     Ok(())
 }
 
 fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result<(), StateError> {
-    let kept = u128::from(miner.balance_atomic)
+    let stored = u128::from(miner.balance_atomic)
         + u128::from(miner.in_flight_atomic)
         + u128::from(miner.paid_atomic)
         + u128::from(miner.selling_atomic)
         + u128::from(miner.sold_atomic)
         + u128::from(miner.network_fees_atomic);
     let earned = u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic);
-    scan.check_equal("L7", || format!("earnings of {address}"), earned, kept);
+    scan.check_equal("L7", || format!("earnings of {address}"), earned, stored);
     let (mut workers, mut shares, mut work) = (0, 0, 0);
     scan.each(key::workers_after(address, None), |_, worker| {
         workers += 1;
         shares += worker.shares;
-        work += wide(&worker.work)?;
+        work += decode_u128(&worker.work)?;
         Ok(())
     })?;
     scan.check_equal("L10", || format!("workers of {address}"), miner.workers, workers);
     scan.check_equal("L10", || format!("shares of {address}"), miner.shares, shares);
-    scan.check_equal("L10", || format!("work of {address}"), wide(&miner.work)?, work);
+    scan.check_equal("L10", || format!("work of {address}"), decode_u128(&miner.work)?, work);
     Ok(())
 }

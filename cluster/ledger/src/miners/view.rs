@@ -6,7 +6,7 @@ use raftpool_proto::ledger as row;
 
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::{text, wide};
+use crate::record::{decode_u128, text};
 use crate::shares::meter;
 
 /// A miner's balances and counters.
@@ -113,9 +113,9 @@ impl LedgerView<'_> {
             earned_atomic: miner.earned_atomic,
             debt_atomic: miner.debt_atomic,
             prepaid_atomic: miner.prepaid_atomic,
-            window_score: wide(&window.unwrap_or_default().score)?,
+            window_score: decode_u128(&window.unwrap_or_default().score)?,
             shares: miner.shares,
-            work: wide(&miner.work)?,
+            work: decode_u128(&miner.work)?,
             last_share_ms: miner.last_share_ms,
         })
     }
@@ -127,7 +127,7 @@ fn read_worker(name: String, worker: row::Worker, now_ms: u64) -> Result<Worker>
         name,
         difficulty: worker.difficulty,
         shares: worker.shares,
-        work: wide(&worker.work)?,
+        work: decode_u128(&worker.work)?,
         rejects: worker.rejects,
         last_share_ms: worker.last_share_ms,
         hashrate: meter::hashrate(&meter, now_ms),

@@ -6,13 +6,13 @@ use crate::{StateError, key, network};
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let samples = network::all(scan.state)?;
     let fees = scan.load(key::network_fees())?;
-    let what = || "network sample totals".into();
-    scan.check_equal("L10", what, fees, network::summary(&samples));
+    let label = || "network sample totals".into();
+    scan.check_equal("L10", label, fees, network::summary(&samples));
     for pair in samples.windows(2) {
         let [before, after] = pair else { continue };
         let expected = before.last_topoheight + 1 + after.unreadable_blocks;
-        let what = || "start of a network sample".into();
-        scan.check_equal("L10", what, after.first_topoheight, expected);
+        let label = || "start of a network sample".into();
+        scan.check_equal("L10", label, after.first_topoheight, expected);
     }
     Ok(())
 }

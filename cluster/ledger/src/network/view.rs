@@ -65,7 +65,7 @@ impl LedgerView<'_> {
         let read = |sample: &row::NetworkSample| NetworkSample {
             first_topoheight: sample.first_topoheight,
             last_topoheight: sample.last_topoheight,
-            blocks: network::blocks_of(sample),
+            blocks: network::block_count(sample),
             fees_atomic: sample.fees_atomic,
             rewards_atomic: sample.rewards_atomic,
             fees_max_atomic: sample.fees_max_atomic,

@@ -6,16 +6,16 @@
 
 use raftpool_proto::ledger::{self as row, Invitation, Invitations, UserAction};
 
-use super::manage::{keep, set_role};
+use super::manage::{audit_user_action, set_role};
 use crate::audits::audit;
 use crate::check::{check_hash, check_reason, invalid};
 use crate::command::{AcceptInvitation, ChangeInvitation, Role, UserState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::quota::HOUR_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::users::check::{check_count, check_name};
-use crate::users::{life, store};
+use crate::users::{lifecycle, store};
 use crate::{Outcome, UserRejection, key};
 
 /// How long an invitation is valid.
@@ -25,11 +25,14 @@ pub const INVITATIONS_MAX: usize = 20;
 
 const UNKNOWN: UserRejection = UserRejection::Unknown("invitation");
 
-pub(crate) fn change(ledger: &mut Draft<'_>, command: &ChangeInvitation) -> Result<Outcome, Stop> {
+pub(crate) fn change(
+    ledger: &mut Draft<'_>,
+    command: &ChangeInvitation,
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let mut open = ledger.view().invitations(ledger.time_ms)?;
-    let place = open.iter().position(|each| each.name == command.name);
-    let earlier = place.map(|place| open.remove(place));
+    let position = open.iter().position(|each| each.name == command.name);
+    let earlier = position.map(|position| open.remove(position));
     let (action, role) = match earlier {
         Some(earlier) if earlier.hash == command.hash => return Ok(Outcome::Done),
         Some(earlier) if command.hash.is_empty() => (UserAction::InvitationRevoked, earlier.role),
@@ -48,21 +51,24 @@ pub(crate) fn change(ledger: &mut Draft<'_>, command: &ChangeInvitation) -> Resu
     Ok(Outcome::Done)
 }
 
-pub(crate) fn accept(ledger: &mut Draft<'_>, command: &AcceptInvitation) -> Result<Outcome, Stop> {
+pub(crate) fn accept(
+    ledger: &mut Draft<'_>,
+    command: &AcceptInvitation,
+) -> Result<Outcome, CommandError> {
     let (id, password) = (command.user_id, &command.sealed_password);
     let known = ledger.get(&key::user(id))?;
     if known.is_some_and(|user| user.sealed_password == *password) {
         return Ok(Outcome::Done);
     }
     let mut open = ledger.view().invitations(ledger.time_ms)?;
-    let place = open.iter().position(|each| each.hash == command.hash);
-    let invitation = open.remove(place.ok_or(UNKNOWN)?);
-    if let Some(mut user) = life::new(ledger, id, &invitation.name, password)? {
+    let position = open.iter().position(|each| each.hash == command.hash);
+    let invitation = open.remove(position.ok_or(UNKNOWN)?);
+    if let Some(mut user) = lifecycle::new(ledger, id, &invitation.name, password)? {
         // The role was granted in the panel, so the delay for new approvers starts now.
         set_role(ledger, &mut user, invitation.role, true)?;
         store::save(ledger, &user)?;
         let reason = format!("accepted an invitation from {}", invitation.inviter_name);
-        keep(ledger, &user, Role::None, UserAction::Created, &reason)?;
+        audit_user_action(ledger, &user, Role::None, UserAction::Created, &reason)?;
     }
     save(ledger, open);
     Ok(Outcome::Done)
@@ -87,7 +93,7 @@ impl LedgerView<'_> {
     }
 }
 
-fn new(ledger: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, Stop> {
+fn new(ledger: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, CommandError> {
     check_name(&command.name)?;
     check_hash("hash", &command.hash)?;
     // An unknown role decodes as `Role::None`.

@@ -7,15 +7,15 @@ use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::{ChangeSettings, Fact, Role, SecondFactorRule, SecurityEvent, Settings};
 use crate::draft::Draft;
-use crate::notices::outbox::tell;
+use crate::error::CommandError;
+use crate::notifications::outbox::notify_user;
 use crate::payouts::moved::requires_two_approvals;
 use crate::quota::HOUR_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::sales::{self, are_terms_worse};
-use crate::stop::Stop;
 use crate::users::{DELAY_MS, has_second_factor, policy};
 use crate::version::is_finalized;
-use crate::version::known::SECURITY_VERSION;
+use crate::version::supported::SECURITY_VERSION;
 use crate::{ACCESS_VERSION, Rejection, UserRejection};
 
 /// Time after its creation during which an operator account can add its first 2FA method without a
@@ -27,23 +27,23 @@ impl LedgerView<'_> {
     /// under this coin's `current` settings.
     pub fn panel_restriction(
         &self,
-        present: &Settings,
+        current: &Settings,
         body: &Body,
     ) -> ViewResult<Option<Rejection>> {
         let version = self.finalized_version()?.version;
-        if version >= SECURITY_VERSION && weakens_two_approvals(present, body) {
+        if version >= SECURITY_VERSION && weakens_two_approvals(current, body) {
             return Ok(Some(UserRejection::ApprovalsWeakened.into()));
         }
         let problem = "can be changed only on the command line while two approvals are required";
-        if redirects_fees_past_two_approvals(present, body) {
+        if redirects_fees_past_two_approvals(current, body) {
             return Ok(Some(invalid("fee_recipients_bps", problem)));
         }
         Ok(match body {
             Body::SetPrice(_) if !self.is_price_set_in_panel()? => Some(invalid("price", problem)),
-            Body::ChangeSettings(ChangeSettings { settings: Some(wanted), .. })
+            Body::ChangeSettings(ChangeSettings { settings: Some(proposed), .. })
                 if version >= ACCESS_VERSION =>
             {
-                settings_restriction(self, present, wanted)?
+                settings_restriction(self, current, proposed)?
             }
             _ => None,
         })
@@ -60,18 +60,18 @@ impl LedgerView<'_> {
     }
 }
 
-fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
+fn weakens_two_approvals(current: &Settings, body: &Body) -> bool {
     let limit = |settings: &Settings| {
         let limit = settings.payout_approval_above_atomic;
         limit.filter(|_| settings.payout_two_approvals)
     };
     if let Body::ChangeSettings(change) = body
-        && let Some(wanted) = &change.settings
-        && sales::settings::weakens_two_approvals(present, wanted)
+        && let Some(proposed) = &change.settings
+        && sales::settings::weakens_two_approvals(current, proposed)
     {
         return true;
     }
-    let (Body::ChangeSettings(change), Some(before)) = (body, limit(present)) else {
+    let (Body::ChangeSettings(change), Some(before)) = (body, limit(current)) else {
         return false;
     };
     let after = change.settings.as_ref().and_then(limit);
@@ -80,28 +80,28 @@ fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
 
 /// Daily credits can stay below the approval limit indefinitely, so a single owner must not choose
 /// who receives them. Removing all recipients is allowed, because it redirects nothing.
-fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
+fn redirects_fees_past_two_approvals(current: &Settings, body: &Body) -> bool {
     let Body::ChangeSettings(change) = body else {
         return false;
     };
-    let wanted = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
-    requires_two_approvals(present)
-        && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
+    let proposed = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
+    requires_two_approvals(current)
+        && proposed.is_some_and(|it| !it.is_empty() && *it != current.fee_recipients_bps)
 }
 
 /// Rejects a settings change from the panel that relaxes a limit or redirects miners' income.
 fn settings_restriction(
     view: &LedgerView<'_>,
-    present: &Settings,
-    wanted: &Settings,
+    current: &Settings,
+    proposed: &Settings,
 ) -> ViewResult<Option<Rejection>> {
-    let rule = wanted.operator_second_factor();
+    let rule = proposed.operator_second_factor();
     let relaxes_2fa =
-        rule != present.operator_second_factor() && rule != SecondFactorRule::Required;
+        rule != current.operator_second_factor() && rule != SecondFactorRule::Required;
     let restricted = if relaxes_2fa && any_coin_requires_two_approvals(view)? {
         Some(("operator_second_factor", "relaxed"))
     } else {
-        restricted_change(present, wanted).filter(|_| requires_two_approvals(present))
+        restricted_change(current, proposed).filter(|_| requires_two_approvals(current))
     };
     Ok(restricted.map(|(field, verb)| {
         let problem = format!(
@@ -116,26 +116,26 @@ fn settings_restriction(
 /// incentives are credited daily without an operator's command, to addresses that may be the
 /// owner's.
 fn restricted_change(
-    present: &Settings,
-    wanted: &Settings,
+    current: &Settings,
+    proposed: &Settings,
 ) -> Option<(&'static str, &'static str)> {
-    let rises = |value: fn(&Settings) -> u32| value(wanted) > value(present);
+    let rises = |value: fn(&Settings) -> u32| value(proposed) > value(current);
     let daily_limit = |settings: &Settings| match settings.payout_daily_limit_atomic {
         0 => u64::MAX,
         limit_atomic => limit_atomic,
     };
-    let [before, after] = [present, wanted].map(|it| *it.gateway.clone().unwrap_or_default());
+    let [before, after] = [current, proposed].map(|it| *it.gateway.clone().unwrap_or_default());
     #[rustfmt::skip]
     let changes = [
-        ("payout_daily_limit_atomic", "raised or removed", daily_limit(wanted) > daily_limit(present)),
+        ("payout_daily_limit_atomic", "raised or removed", daily_limit(proposed) > daily_limit(current)),
         ("pplns_fee_bps", "raised", rises(|it| it.pplns_fee_bps)),
         ("solo_fee_bps", "raised", rises(|it| it.solo_fee_bps)),
         ("pps_fee_bps", "raised", rises(|it| it.pps_fee_bps)),
         ("fpps_fee_bps", "raised", rises(|it| it.fpps_fee_bps)),
-        ("donation_bps", "lowered", wanted.donation_bps < present.donation_bps),
+        ("donation_bps", "lowered", proposed.donation_bps < current.donation_bps),
         // The window determines whose accepted work the next blocks pay.
-        ("pplns_window_milli", "changed", wanted.pplns_window_milli != present.pplns_window_milli),
-        ("incentives", "changed", wanted.incentives != present.incentives),
+        ("pplns_window_milli", "changed", proposed.pplns_window_milli != current.pplns_window_milli),
+        ("incentives", "changed", proposed.incentives != current.incentives),
         ("gateway.max_minor", "raised", after.max_minor > before.max_minor),
         ("gateway.first_max_minor", "raised", after.first_max_minor > before.first_max_minor),
         ("gateway", "made less favourable to miners", are_terms_worse(&before, &after)),
@@ -161,7 +161,7 @@ pub(crate) fn delay_first_factor(
     ledger: &mut Draft<'_>,
     user: &mut User,
     change: &Change,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let is_delayed = matches!(change, Change::SetTotp(_) | Change::AddPasskey(_))
         && user.role() != Role::None
         && !has_second_factor(user)
@@ -171,13 +171,13 @@ pub(crate) fn delay_first_factor(
         return Ok(());
     }
     user.factor_counts_from_ms = ledger.time_ms.saturating_add(DELAY_MS);
-    let fact = Fact {
+    let event = Fact {
         name: user.name.clone(),
         effective_at_ms: user.factor_counts_from_ms,
-        ..policy::fact(SecurityEvent::OperatorFactorAdded)
+        ..policy::security_payload(SecurityEvent::OperatorFactorAdded)
     };
     for operator in ledger.view().operators()? {
-        tell(ledger, &operator, fact.clone())?;
+        notify_user(ledger, &operator, event.clone())?;
     }
     Ok(())
 }

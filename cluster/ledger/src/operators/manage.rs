@@ -11,16 +11,16 @@ use crate::command::{
     CreateUser, CredentialKind, Fact, ManageUser, Role, SecurityEvent, UserState,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::consent;
-use crate::notices::outbox::tell;
+use crate::notifications::outbox::notify_user;
 use crate::payouts::approval;
 use crate::record::count;
 use crate::sales::destination;
-use crate::stop::Stop;
 use crate::users::check::check_total;
 use crate::users::credentials::end_sessions;
-use crate::users::{DELAY_MS, life, locks, policy, secrets, securing, store};
-use crate::version::{has_security, is_finalized};
+use crate::users::{DELAY_MS, lifecycle, locks, policy, secrets, securing, store};
+use crate::version::{has_security_rules, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, key};
 
 /// Maximum number of users with a role.
@@ -45,38 +45,41 @@ pub fn action_name(action: UserAction) -> &'static str {
     }
 }
 
-pub(crate) fn create(books: &mut Draft<'_>, command: &CreateUser) -> Result<Outcome, Stop> {
+pub(crate) fn create(draft: &mut Draft<'_>, command: &CreateUser) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     if let Some(mut user) =
-        life::new(books, command.user_id, &command.name, &command.sealed_password)?
+        lifecycle::new(draft, command.user_id, &command.name, &command.sealed_password)?
     {
-        set_role(books, &mut user, command.role, false)?;
-        store::save(books, &user)?;
-        keep(books, &user, Role::None, UserAction::Created, &command.reason)?;
+        set_role(draft, &mut user, command.role, false)?;
+        store::save(draft, &user)?;
+        audit_user_action(draft, &user, Role::None, UserAction::Created, &command.reason)?;
     }
     Ok(Outcome::Done)
 }
 
-pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outcome, Stop> {
+pub(crate) fn manage(
+    ledger: &mut Draft<'_>,
+    command: &ManageUser,
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let mut user = store::find(books, command.user_id)?;
-    let (role_before, has_security) = (user.role(), has_security(books)?);
-    let done = match &command.action {
+    let mut user = store::find(ledger, command.user_id)?;
+    let (role_before, has_security) = (user.role(), has_security_rules(ledger)?);
+    let action = match &command.action {
         None => return Err(invalid("action", "is missing").into()),
         Some(Action::SetRole(role)) => {
-            let is_from_panel = books.author_id > 0;
-            set_role(books, &mut user, *role, is_from_panel)?;
+            let is_from_panel = ledger.author_id > 0;
+            set_role(ledger, &mut user, *role, is_from_panel)?;
             UserAction::RoleSet
         }
         Some(Action::Activate(_)) => {
             user.set_state(UserState::Active);
             // The user could not log in until now, so that time does not count as inactivity.
-            user.active_at_ms = books.time_ms;
+            user.active_at_ms = ledger.time_ms;
             UserAction::Activated
         }
         Some(Action::Suspend(_)) => {
             user.set_state(UserState::Suspended);
-            destination::stop_sales(books, &mut user)?;
+            destination::stop_sales(ledger, &mut user)?;
             end_sessions(&mut user, None);
             UserAction::Suspended
         }
@@ -87,7 +90,7 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
         }
         Some(Action::RemoveFactors(_)) => {
             user.passkeys.clear();
-            secrets::remove_totp(books, &mut user)?;
+            secrets::remove_totp(ledger, &mut user)?;
             end_sessions(&mut user, None);
             if has_security {
                 user.former_factors = None;
@@ -101,65 +104,67 @@ pub(crate) fn manage(books: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
         }
         Some(Action::SetPassword(sealed)) => {
             match has_security {
-                true => securing::recover(books, &mut user, sealed)?,
-                false => secrets::set_password(books, &mut user, sealed, None)?,
+                true => securing::recover(ledger, &mut user, sealed)?,
+                false => secrets::set_password(ledger, &mut user, sealed, None)?,
             }
             UserAction::PasswordSet
         }
         Some(Action::ConfirmPayee(payee)) => {
-            consent::confirm(books, &user, payee)?;
+            consent::confirm(ledger, &user, payee)?;
             UserAction::PayeeConfirmed
         }
         Some(Action::Delete(_)) => UserAction::Deleted,
     };
-    match done {
-        UserAction::Deleted => life::delete(books, &user)?,
-        _ => store::save(books, &user)?,
+    match action {
+        UserAction::Deleted => lifecycle::delete(ledger, &user)?,
+        _ => store::save(ledger, &user)?,
     }
     let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
-    if has_security && role_before >= Role::Cashier && (!may_approve || done == UserAction::Deleted)
+    if has_security
+        && role_before >= Role::Cashier
+        && (!may_approve || action == UserAction::Deleted)
     {
-        books.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
+        ledger.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
     }
-    keep(books, &user, role_before, done, &command.reason)?;
+    audit_user_action(ledger, &user, role_before, action, &command.reason)?;
     Ok(Outcome::Done)
 }
 
 pub(super) fn set_role(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     role: i32,
     is_from_panel: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let role =
         Role::try_from(role).map_err(|_| invalid("role", "is not supported by this version"))?;
     if role == Role::None {
         user.credentials.retain(|each| each.kind() != CredentialKind::PanelSession);
     } else if user.role() == Role::None {
-        check_total("operators", count(books.state(), key::operators())? + 1, OPERATORS_MAX)?;
+        check_total("operators", count(draft.state(), key::operators())? + 1, OPERATORS_MAX)?;
     }
     // Anyone with access to the admin socket controls the node anyway.
     if !is_from_panel {
         (user.approves_from_ms, user.factor_counts_from_ms) = (0, 0);
         user.is_unconfirmed_approver = false;
     }
-    if user.role() < Role::Cashier && role >= Role::Cashier && has_security(books)? {
+    if user.role() < Role::Cashier && role >= Role::Cashier && has_security_rules(draft)? {
         if is_from_panel {
             // No delay could prevent an owner from acting as both approvers.
-            user.is_unconfirmed_approver = is_finalized(books, ACCESS_VERSION)?
-                && any_coin_requires_two_approvals(&books.view())?;
+            user.is_unconfirmed_approver = is_finalized(draft, ACCESS_VERSION)?
+                && any_coin_requires_two_approvals(&draft.view())?;
             user.approves_from_ms = match user.is_unconfirmed_approver {
                 true => 0,
-                false => books.time_ms.saturating_add(DELAY_MS),
+                false => draft.time_ms.saturating_add(DELAY_MS),
             };
         }
-        let fact = Fact {
+        let event = Fact {
             name: user.name.clone(),
             effective_at_ms: user.approves_from_ms,
-            ..policy::fact(SecurityEvent::ApproverAdded)
+            ..policy::security_payload(SecurityEvent::ApproverAdded)
         };
-        for operator in books.view().operators()? {
-            tell(books, &operator, fact.clone())?;
+        for operator in draft.view().operators()? {
+            notify_user(draft, &operator, event.clone())?;
         }
     }
     user.set_role(role);
@@ -167,13 +172,13 @@ pub(super) fn set_role(
 }
 
 /// Records a user action in the default coin's audit log.
-pub(crate) fn keep(
-    books: &mut Draft<'_>,
+pub(crate) fn audit_user_action(
+    draft: &mut Draft<'_>,
     user: &User,
     role_before: Role,
     action: UserAction,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let name = match user.role().max(role_before) {
         Role::None => String::new(),
         _ => user.name.clone(),
@@ -181,5 +186,5 @@ pub(crate) fn keep(
     let managed =
         row::UserManaged { user_id: user.id, name, action: action.into(), role: user.role };
     let change = row::audit::Change::UserManaged(managed);
-    books.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
+    draft.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
 }

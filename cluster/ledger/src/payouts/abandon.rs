@@ -16,63 +16,66 @@ use crate::audits::audit;
 use crate::check::{check_hash, check_reason, hex, invalid};
 use crate::command::AbandonPayout;
 use crate::draft::Draft;
-use crate::notices::events;
-use crate::payouts::open::{find, give_back, open};
-use crate::stop::Stop;
+use crate::error::CommandError;
+use crate::notifications::events;
+use crate::payouts::open::{find, open, refund_payout};
 use crate::{Outcome, Rejection, key};
 
 /// Refunds the amounts of a signed payout. Its nonce is retired unless it may still be unused.
-pub(crate) fn abandon(books: &mut Draft<'_>, command: &AbandonPayout) -> Result<Outcome, Stop> {
+pub(crate) fn abandon(
+    draft: &mut Draft<'_>,
+    command: &AbandonPayout,
+) -> Result<Outcome, CommandError> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
-    let payout = match find(books, id)? {
+    let payout = match find(draft, id)? {
         row::Payout { end: Some(End::Abandoned(_)), .. } => return Ok(Outcome::Done),
-        _ => open(books, id)?,
+        _ => open(draft, id)?,
     };
     if payout.variants == 0 {
         let problem = format!("payout {id} has no signed transaction: cancel it instead");
         return Err(invalid("payout_id", problem).into());
     }
-    if books.get(&key::pause())?.is_none() {
+    if draft.get(&key::pause())?.is_none() {
         return Err(Rejection::PayoutsNotPaused.into());
     }
     let nonce = payout.nonce;
     let has_inputs = !payout.inputs.is_empty();
     let end = End::Abandoned(row::Abandoned {
-        author: books.author.to_owned(),
+        author: draft.author.to_owned(),
         reason: command.reason.clone(),
-        abandoned_at_ms: books.time_ms,
+        abandoned_at_ms: draft.time_ms,
         keeps_nonce: command.keeps_nonce,
         executed_tx_hash: Vec::new(),
     });
-    events::payout_failed(books, &payout)?;
-    give_back(books, payout, end, &command.reason)?;
-    books.put(key::abandoned(id), &row::Reference { number: id });
+    events::payout_failed(draft, &payout)?;
+    refund_payout(draft, payout, end, &command.reason)?;
+    draft.put(key::abandoned(id), &row::Reference { number: id });
     if !command.keeps_nonce {
-        books.change(key::payout_head(), |head| {
+        draft.change(key::payout_head(), |head| {
             // With inputs, a later payout may have ended first.
-            let least = if has_inputs { head.nonce_floor } else { 0 };
-            head.nonce_floor = add(nonce, 1, "nonce")?.max(least);
+            let floor = if has_inputs { head.nonce_floor } else { 0 };
+            head.nonce_floor = add(nonce, 1, "nonce")?.max(floor);
             Ok(())
         })?;
     }
     let change = row::audit::Change::PayoutAbandoned(id);
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 /// Records that a transaction of an abandoned payout has executed, which is a reason to pause
 /// payouts.
-pub(super) fn note_executed(books: &mut Draft<'_>, tx_hash: &[u8]) -> Result<(), Stop> {
+pub(super) fn record_executed(draft: &mut Draft<'_>, tx_hash: &[u8]) -> Result<(), CommandError> {
     check_hash("executed_tx_hash", tx_hash)?;
     let unknown = || Rejection::UnknownVariant(hex(tx_hash));
-    let owner = books.get(&key::variant_owner(tx_hash))?;
-    let mut payout = find(books, owner.ok_or_else(unknown)?.number)?;
+    let owner = draft.get(&key::variant_owner(tx_hash))?;
+    let mut payout = find(draft, owner.ok_or_else(unknown)?.number)?;
     let Some(End::Abandoned(end)) = &mut payout.end else {
         let problem = format!("belongs to payout {}, which was not abandoned", payout.id);
         return Err(invalid("executed_tx_hash", problem).into());
     };
     end.executed_tx_hash = tx_hash.to_vec();
-    books.put(key::payout(payout.id), &payout);
+    draft.put(key::payout(payout.id), &payout);
     Ok(())
 }

@@ -4,18 +4,18 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 use row::payout::End;
 
-use crate::arithmetic::{add, share_of, take};
+use crate::arithmetic::{add, share_of, subtract};
 use crate::check::{check_hash, hex};
 use crate::command::{Account, ConfirmPayout, Payee};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::invariant::broken;
 use crate::journal::Subject;
-use crate::notices::events;
+use crate::notifications::events;
 use crate::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payouts::sign::find_variant;
 use crate::payouts::{fee_budget, late};
-use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::has_correction_rules;
 use crate::{Outcome, Rejection, key};
 
 /// Ends a payout with the variant that executed.
@@ -24,103 +24,110 @@ use crate::{Outcome, Rejection, key};
 /// transfers are recorded as paid. The variant's network fee comes from the pool's budget first, if
 /// there is one, and then from the payees' budget. The unused part of each budget is refunded to
 /// its source.
-pub(crate) fn confirm(books: &mut Draft<'_>, command: &ConfirmPayout) -> Result<Outcome, Stop> {
+pub(crate) fn confirm(
+    draft: &mut Draft<'_>,
+    command: &ConfirmPayout,
+) -> Result<Outcome, CommandError> {
     check_hash("tx_hash", &command.tx_hash)?;
     check_hash("block_hash", &command.block_hash)?;
     let id = command.payout_id;
-    let mut payout = find(books, id)?;
+    let mut payout = find(draft, id)?;
     // The nonce of a former wallet's payout must not become the current wallet's floor.
-    let is_of_wallet = id >= books.view().wallet_history()?.first_payout_id;
+    let is_current_wallet = id >= draft.view().wallet_history()?.first_payout_id;
     let is_abandoned = match &payout.end {
         None => false,
         Some(End::Confirmed(known)) if known.tx_hash == command.tx_hash => {
             return Ok(Outcome::Done);
         }
-        Some(End::Abandoned(_)) if is_of_wallet && has_corrections(books)? => true,
+        Some(End::Abandoned(_)) if is_current_wallet && has_correction_rules(draft)? => true,
         Some(_) => return Err(Rejection::PayoutNotOpen(id).into()),
     };
-    let Some(variant) = find_variant(books, &payout, &command.tx_hash)? else {
+    let Some(variant) = find_variant(draft, &payout, &command.tx_hash)? else {
         return Err(Rejection::UnknownVariant(hex(&command.tx_hash)).into());
     };
     match is_abandoned {
-        true => late::charge(books, &mut payout, variant.fee_atomic)?,
-        false => book(books, &payout, variant.fee_atomic)?,
+        true => late::charge(draft, &mut payout, variant.fee_atomic)?,
+        false => record_transfers(draft, &payout, variant.fee_atomic)?,
     }
     payout.end = Some(End::Confirmed(row::Confirmed {
         tx_hash: command.tx_hash.clone(),
         block_hash: command.block_hash.clone(),
         topoheight: command.topoheight,
-        confirmed_at_ms: books.time_ms,
+        confirmed_at_ms: draft.time_ms,
     }));
     match is_abandoned {
-        true => books.put(key::payout(id), &payout),
-        false => close(books, &payout)?,
+        true => draft.put(key::payout(id), &payout),
+        false => close(draft, &payout)?,
     }
-    events::payout_sent(books, &payout)?;
-    books.change(key::payout_head(), |head| {
+    events::payout_sent(draft, &payout)?;
+    draft.change(key::payout_head(), |head| {
         head.nonce_floor = head.nonce_floor.max(add(payout.nonce, 1, "nonce")?);
         head.executable_abandoned_ids.retain(|other| *other != id);
         Ok(())
     })?;
-    books.change(key::totals(), |totals| {
+    draft.change(key::totals(), |totals| {
         totals.payouts = add(totals.payouts, 1, "number of payouts")?;
         Ok(())
     })?;
     Ok(Outcome::Done)
 }
 
-fn book(books: &mut Draft<'_>, payout: &row::Payout, fee_atomic: u64) -> Result<(), Stop> {
-    let is_only_one = open_ids(&books.get_or_default(&key::payout_head())?).len() == 1;
+fn record_transfers(
+    draft: &mut Draft<'_>,
+    payout: &row::Payout,
+    fee_atomic: u64,
+) -> Result<(), CommandError> {
+    let is_only_one = open_ids(&draft.get_or_default(&key::payout_head())?).len() == 1;
     let subject = Subject::Payout(payout.id);
-    books.begin_entry(EntryKind::PayoutConfirmed, subject, "");
-    for (payee, borne) in payout.payees.iter().zip(fees_of_payees(payout, fee_atomic)?) {
-        let back = payee.debit_atomic - payee.transfer_atomic - borne;
-        let mut open = books.open_miner(&payee.address)?;
+    draft.begin_entry(EntryKind::PayoutConfirmed, subject, "");
+    for (payee, payee_fee) in payout.payees.iter().zip(payee_fees(payout, fee_atomic)?) {
+        let refund = payee.debit_atomic - payee.transfer_atomic - payee_fee;
+        let mut open = draft.open_miner(&payee.address)?;
         for (to, amount) in [
             (Account::Paid, payee.transfer_atomic),
-            (Account::Mature, back),
-            (Account::NetworkFees, borne),
+            (Account::Mature, refund),
+            (Account::NetworkFees, payee_fee),
         ] {
-            books.transfer_of(&mut open, Account::InFlight, to, amount)?;
+            draft.transfer_for(&mut open, Account::InFlight, to, amount)?;
         }
-        let left = open.miner.in_flight_atomic;
-        if left > 0 && is_only_one {
-            let detail = format!("{} has {left} in flight twice", payee.address);
+        let remaining = open.miner.in_flight_atomic;
+        if remaining > 0 && is_only_one {
+            let detail = format!("{} has {remaining} in flight twice", payee.address);
             return Err(broken("L5", detail).into());
         }
-        books.close_miner(open)?;
+        draft.close_miner(open)?;
     }
-    fee_budget::close(books, payout, split_fee(payout, fee_atomic).0)
+    fee_budget::close(draft, payout, split_fee(payout, fee_atomic).0)
 }
 
 /// Returns each payee's part of the fee, in payee order.
-pub(super) fn fees_of_payees(payout: &row::Payout, fee_atomic: u64) -> Result<Vec<u64>, Stop> {
+pub(super) fn payee_fees(payout: &row::Payout, fee_atomic: u64) -> Result<Vec<u64>, CommandError> {
     let budget = sums(payout).payees_fee_budget;
-    let (_, of_payees) = split_fee(payout, fee_atomic);
-    let unused = take(budget, of_payees, "unused fee budget")?;
-    let back = give_back(&payout.payees, budget, unused);
-    let borne = |(payee, back): (&Payee, u64)| {
+    let (_, payees_part) = split_fee(payout, fee_atomic);
+    let unused = subtract(budget, payees_part, "unused fee budget")?;
+    let refund = split_refund(&payout.payees, budget, unused);
+    let payee_fee = |(payee, refund): (&Payee, u64)| {
         let part = payee.debit_atomic - payee.transfer_atomic;
-        Ok(take(part, back, "payee fee")?)
+        Ok(subtract(part, refund, "payee fee")?)
     };
-    payout.payees.iter().zip(back).map(borne).collect()
+    payout.payees.iter().zip(refund).map(payee_fee).collect()
 }
 
 /// Splits an unused fee budget in proportion to the payees' contributions, rounding down. Leftover
 /// units go one each to the payees in order, so that nothing remains. There are fewer such units
 /// than contributing payees, and no payee gets back more than it contributed.
-fn give_back(payees: &[Payee], budget: u64, unused: u64) -> Vec<u64> {
+fn split_refund(payees: &[Payee], budget: u64, unused: u64) -> Vec<u64> {
     let parts = payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
-    let mut back: Vec<u64> =
+    let mut refund: Vec<u64> =
         parts.clone().map(|part| share_of(unused, part.into(), budget.into())).collect();
-    let mut left = unused - back.iter().sum::<u64>();
-    for (back, part) in back.iter_mut().zip(parts) {
-        if left > 0 && *back < part {
-            *back += 1;
-            left -= 1;
+    let mut remaining = unused - refund.iter().sum::<u64>();
+    for (refund, part) in refund.iter_mut().zip(parts) {
+        if remaining > 0 && *refund < part {
+            *refund += 1;
+            remaining -= 1;
         }
     }
-    back
+    refund
 }
 
 #[cfg(test)]
@@ -137,18 +144,18 @@ mod tests {
     }
 
     #[test]
-    fn an_unused_budget_goes_back_to_the_last_unit_and_nobody_gets_more_than_it_bore() {
-        assert_eq!(give_back(&payees(&[100, 50]), 150, 49), [33, 16]);
-        assert_eq!(give_back(&payees(&[7, 7, 7]), 21, 20), [7, 7, 6]);
-        assert_eq!(give_back(&payees(&[0, 3, 3]), 6, 5), [0, 3, 2]);
-        assert_eq!(give_back(&payees(&[0, 0]), 0, 0), [0, 0]);
+    fn unused_budget_is_fully_refunded_within_each_contribution() {
+        assert_eq!(split_refund(&payees(&[100, 50]), 150, 49), [33, 16]);
+        assert_eq!(split_refund(&payees(&[7, 7, 7]), 21, 20), [7, 7, 6]);
+        assert_eq!(split_refund(&payees(&[0, 3, 3]), 6, 5), [0, 3, 2]);
+        assert_eq!(split_refund(&payees(&[0, 0]), 0, 0), [0, 0]);
         for parts in [[1, 1, 1, 1], [5, 0, 1, 900], [3, 1, 2, 8]] {
             let budget = parts.iter().sum();
             for unused in 0..=budget {
-                let back = give_back(&payees(&parts), budget, unused);
-                assert_eq!(back.iter().sum::<u64>(), unused, "{parts:?}");
-                let fits = back.iter().zip(parts).all(|(back, part)| *back <= part);
-                assert!(fits, "{unused} of {parts:?} goes back as {back:?}");
+                let refund = split_refund(&payees(&parts), budget, unused);
+                assert_eq!(refund.iter().sum::<u64>(), unused, "{parts:?}");
+                let fits = refund.iter().zip(parts).all(|(refund, part)| *refund <= part);
+                assert!(fits, "{unused} of {parts:?} goes back as {refund:?}");
             }
         }
     }

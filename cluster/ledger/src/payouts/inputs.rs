@@ -15,8 +15,8 @@ use crate::Rejection;
 use crate::check::{check_hash, hex, invalid};
 use crate::command::{ExecutedSpend, ReservePayout};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::open::{all_open, find, withdraw};
-use crate::stop::Stop;
 
 /// Maximum number of inputs per transaction.
 const INPUTS_MAX: usize = 256;
@@ -28,7 +28,7 @@ pub(crate) fn needs_version_9(command: &ReservePayout) -> bool {
         || !command.defunct_payout_ids.is_empty()
 }
 
-pub(crate) fn is_of_version_9(spend: &ExecutedSpend) -> bool {
+pub(crate) fn spend_needs_version_9(spend: &ExecutedSpend) -> bool {
     !spend.inputs.is_empty() || spend.amount_atomic > 0 || spend.is_written_off
 }
 
@@ -46,11 +46,11 @@ pub(super) fn bind(
     draft: &Draft<'_>,
     head: &mut row::PayoutHead,
     command: &ReservePayout,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let executable = &mut head.executable_abandoned_ids;
     executable.retain(|id| !command.defunct_payout_ids.contains(id));
     if !command.inputs.is_empty() {
-        check_form(draft, &command.inputs)?;
+        check_inputs(draft, &command.inputs)?;
         if command.nonce != command.payout_id {
             return Err(invalid("nonce", "must equal the ID of a payout with inputs").into());
         }
@@ -79,7 +79,7 @@ pub(super) fn bind(
     Ok(())
 }
 
-fn check_form(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> {
+fn check_inputs(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> {
     if draft.coin.id.is_default() {
         return Err(invalid("inputs", "must be empty: this coin has nonces"));
     }
@@ -105,7 +105,7 @@ pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<()
     if spend.inputs.is_empty() {
         return Err(invalid("inputs", "must not be empty"));
     }
-    check_form(draft, &spend.inputs)?;
+    check_inputs(draft, &spend.inputs)?;
     let amounts = spend.payees.iter().map(|it| u128::from(it.amount_atomic));
     let expected = match spend.is_written_off {
         true => 0,
@@ -120,7 +120,10 @@ pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<()
 
 /// Ends the open payout whose anchor was spent by a transaction that is not in the ledger, so that
 /// the transaction's payees are charged from the amounts that were in flight.
-pub(super) fn make_room(draft: &mut Draft<'_>, spend: &ExecutedSpend) -> Result<(), Stop> {
+pub(super) fn end_conflicting_payout(
+    draft: &mut Draft<'_>,
+    spend: &ExecutedSpend,
+) -> Result<(), CommandError> {
     let is_spent = |it: &row::Payout| it.inputs.first().is_some_and(|it| spend.inputs.contains(it));
     let (mut spent, others): (Vec<_>, Vec<_>) = all_open(draft)?.into_iter().partition(is_spent);
     // The journal has one entry per command and kind.

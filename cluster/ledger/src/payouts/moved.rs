@@ -15,9 +15,9 @@ use crate::arithmetic::share_of;
 use crate::command::command::Body;
 use crate::command::{Account, Payee, SaleState, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::{key, sales};
 
 /// Once this many payments count against the limit, further payments of marked funds need approval.
@@ -77,7 +77,7 @@ pub(crate) fn track_pool(
     ledger: &mut Draft<'_>,
     (from, to): (Account, Account),
     amount_atomic: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     change(ledger, |funds| {
         if let Some(marked_atomic) = marked_in(funds, from) {
             *marked_atomic = marked_atomic.saturating_sub(amount_atomic);
@@ -97,7 +97,7 @@ pub(crate) fn take_share(
     from: Account,
     credit_atomic: u64,
     undistributed_atomic: u64,
-) -> Result<u64, Stop> {
+) -> Result<u64, CommandError> {
     change(ledger, |funds| {
         let Some(marked_atomic) = marked_in(funds, from) else {
             return 0;
@@ -111,7 +111,10 @@ pub(crate) fn take_share(
 }
 
 /// Counts the marked funds of a new payment that needs no approval against the limit.
-pub(super) fn count(ledger: &mut Draft<'_>, payment: UnapprovedPayment) -> Result<(), Stop> {
+pub(super) fn count(
+    ledger: &mut Draft<'_>,
+    payment: UnapprovedPayment,
+) -> Result<(), CommandError> {
     if payment.moved_atomic == 0 {
         return Ok(());
     }
@@ -129,7 +132,10 @@ fn marked_in(funds: &mut MovedFunds, account: Account) -> Option<&mut u64> {
 }
 
 /// Writes the record only if it changed, so that a ledger without marks has no record.
-fn change<T>(ledger: &mut Draft<'_>, edit: impl FnOnce(&mut MovedFunds) -> T) -> Result<T, Stop> {
+fn change<T>(
+    ledger: &mut Draft<'_>,
+    edit: impl FnOnce(&mut MovedFunds) -> T,
+) -> Result<T, CommandError> {
     let before = ledger.get_or_default(&key::moved_funds())?;
     let mut funds = before.clone();
     let result = edit(&mut funds);

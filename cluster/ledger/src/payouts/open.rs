@@ -6,45 +6,45 @@ use row::payout::End;
 
 use crate::command::Account;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
-use crate::payouts::{day, fee_budget};
-use crate::stop::Stop;
+use crate::payouts::{daily_limit, fee_budget};
 use crate::{Rejection, key};
 
 /// Ends a payout and refunds the payees' balances and the pool's fee budget.
-pub(super) fn give_back(
-    books: &mut Draft<'_>,
+pub(super) fn refund_payout(
+    draft: &mut Draft<'_>,
     mut payout: row::Payout,
     end: End,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let debits = sums(&payout).debits;
     let is_released = matches!(end, End::Released(_));
     let kind = match is_released {
         true => EntryKind::PayoutReleased,
         false => EntryKind::PayoutAbandoned,
     };
-    books.begin_entry(kind, Subject::Payout(payout.id), reason);
+    draft.begin_entry(kind, Subject::Payout(payout.id), reason);
     for payee in &payout.payees {
-        let mut open = books.open_miner(&payee.address)?;
+        let mut open = draft.open_miner(&payee.address)?;
         let debit = payee.debit_atomic;
-        books.transfer_of(&mut open, Account::InFlight, Account::Mature, debit)?;
-        books.close_miner(open)?;
+        draft.transfer_for(&mut open, Account::InFlight, Account::Mature, debit)?;
+        draft.close_miner(open)?;
     }
-    fee_budget::close(books, &payout, 0)?;
+    fee_budget::close(draft, &payout, 0)?;
     if !payout.inputs.is_empty() && matches!(&end, End::Abandoned(end) if end.keeps_nonce) {
-        books.change(key::payout_head(), |head| {
+        draft.change(key::payout_head(), |head| {
             head.executable_abandoned_ids.push(payout.id);
             Ok(())
         })?;
     }
     payout.end = Some(end);
-    close(books, &payout)?;
+    close(draft, &payout)?;
     if !is_released {
         return Ok(());
     }
-    books.change(key::payout_head(), |head| {
-        day::give_back(head, &payout, debits);
+    draft.change(key::payout_head(), |head| {
+        daily_limit::refund(head, &payout, debits);
         Ok(())
     })
 }
@@ -52,38 +52,38 @@ pub(super) fn give_back(
 /// Ends an open payout that cannot execute, because it is unsigned or another transaction has used
 /// its nonce.
 pub(super) fn withdraw(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     payout: row::Payout,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let end = match payout.variants {
         0 => End::Released(row::Released {
             reason: reason.to_owned(),
-            released_at_ms: books.time_ms,
+            released_at_ms: draft.time_ms,
         }),
         _ => {
             let number = payout.id;
-            books.put(key::abandoned(number), &row::Reference { number });
+            draft.put(key::abandoned(number), &row::Reference { number });
             End::Abandoned(row::Abandoned {
-                author: books.author.to_owned(),
+                author: draft.author.to_owned(),
                 reason: reason.to_owned(),
-                abandoned_at_ms: books.time_ms,
+                abandoned_at_ms: draft.time_ms,
                 keeps_nonce: true,
                 executed_tx_hash: Vec::new(),
             })
         }
     };
-    give_back(books, payout, end, reason)
+    refund_payout(draft, payout, end, reason)
 }
 
 /// Rejects a command proposed by a deposed leader.
-pub(crate) fn check_term(books: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
-    let written = books.entry.term;
+pub(crate) fn check_term(draft: &Draft<'_>, proposed: u64) -> Result<(), Rejection> {
+    let written = draft.entry.term;
     if proposed == written { Ok(()) } else { Err(Rejection::Fenced { proposed, written }) }
 }
 
-pub(super) fn find(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
-    books.get(&key::payout(id))?.ok_or_else(|| Rejection::PayoutNotOpen(id).into())
+pub(super) fn find(draft: &Draft<'_>, id: u64) -> Result<row::Payout, CommandError> {
+    draft.get(&key::payout(id))?.ok_or_else(|| Rejection::PayoutNotOpen(id).into())
 }
 
 /// Returns the IDs of the open payouts, oldest first.
@@ -99,24 +99,24 @@ pub(super) fn set_open_ids(head: &mut row::PayoutHead, ids: Vec<u64>) {
 }
 
 /// Returns the open payouts, oldest first.
-pub(super) fn all_open(books: &Draft<'_>) -> Result<Vec<row::Payout>, Stop> {
-    let head = books.get_or_default(&key::payout_head())?;
-    open_ids(&head).into_iter().map(|id| find(books, id)).collect()
+pub(super) fn all_open(draft: &Draft<'_>) -> Result<Vec<row::Payout>, CommandError> {
+    let head = draft.get_or_default(&key::payout_head())?;
+    open_ids(&head).into_iter().map(|id| find(draft, id)).collect()
 }
 
 /// Returns a payout, or rejects the command if the payout is not open.
-pub(super) fn open(books: &Draft<'_>, id: u64) -> Result<row::Payout, Stop> {
-    let head = books.get_or_default(&key::payout_head())?;
+pub(super) fn open(draft: &Draft<'_>, id: u64) -> Result<row::Payout, CommandError> {
+    let head = draft.get_or_default(&key::payout_head())?;
     if !open_ids(&head).contains(&id) {
         return Err(Rejection::PayoutNotOpen(id).into());
     }
-    find(books, id)
+    find(draft, id)
 }
 
 /// Stores a payout that has ended.
-pub(super) fn close(books: &mut Draft<'_>, payout: &row::Payout) -> Result<(), Stop> {
-    books.put(key::payout(payout.id), payout);
-    books.change(key::payout_head(), |head| {
+pub(super) fn close(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
+    draft.put(key::payout(payout.id), payout);
+    draft.change(key::payout_head(), |head| {
         let mut ids = open_ids(head);
         ids.retain(|id| *id != payout.id);
         set_open_ids(head, ids);
@@ -151,6 +151,6 @@ pub(super) fn sums(payout: &row::Payout) -> Sums {
 
 /// Splits a fee into the pool's part and the payees' part. The pool's budget is used first.
 pub(crate) fn split_fee(payout: &row::Payout, fee_atomic: u64) -> (u64, u64) {
-    let of_pool = fee_atomic.min(payout.pool_fee_budget_atomic);
-    (of_pool, fee_atomic - of_pool)
+    let pool_part = fee_atomic.min(payout.pool_fee_budget_atomic);
+    (pool_part, fee_atomic - pool_part)
 }

@@ -5,57 +5,60 @@ use raftpool_proto::ledger as row;
 use crate::audits::audit;
 use crate::command::PausePayouts;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::abandon;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, key, sales};
 
 /// Pauses or resumes payouts. An incident that the leader paused them for stays recorded
 /// afterwards, because resuming means that the operator has accepted it.
-pub(crate) fn pause(books: &mut Draft<'_>, command: &PausePayouts) -> Result<Outcome, Stop> {
+pub(crate) fn pause(
+    draft: &mut Draft<'_>,
+    command: &PausePayouts,
+) -> Result<Outcome, CommandError> {
     if !command.executed_tx_hash.is_empty() {
-        abandon::note_executed(books, &command.executed_tx_hash)?;
+        abandon::record_executed(draft, &command.executed_tx_hash)?;
     }
     if command.unexplained_nonce > 0 {
-        books.change(key::payout_head(), |head| {
+        draft.change(key::payout_head(), |head| {
             head.unexplained_nonce = command.unexplained_nonce;
             Ok(())
         })?;
     }
     if command.paused {
-        pause_for(books, command.reason.clone(), command.until_reconciled)?;
+        pause_for(draft, command.reason.clone(), command.until_reconciled)?;
     } else {
-        if must_reconcile(books)? {
+        if must_reconcile(draft)? {
             return Err(Rejection::PayoutsNotReconciled.into());
         }
-        sales::gateway::check_payouts_may_resume(books)?;
-        books.delete(key::pause());
+        sales::gateway::check_payouts_may_resume(draft)?;
+        draft.delete(key::pause());
     }
-    audit(books, &command.reason, row::audit::Change::Paused(command.paused))?;
+    audit(draft, &command.reason, row::audit::Change::Paused(command.paused))?;
     Ok(Outcome::Done)
 }
 
 /// Pauses payouts. A pending requirement to reconcile is preserved.
 pub(crate) fn pause_for(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     reason: String,
     until_reconciled: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let pause = row::Pause {
         reason,
-        since_ms: books.time_ms,
-        until_reconciled: until_reconciled || must_reconcile(books)?,
+        since_ms: draft.time_ms,
+        until_reconciled: until_reconciled || must_reconcile(draft)?,
     };
-    books.put(key::pause(), &pause);
+    draft.put(key::pause(), &pause);
     Ok(())
 }
 
-fn must_reconcile(books: &Draft<'_>) -> Result<bool, Stop> {
-    let pause = books.get_or_default(&key::pause())?;
+fn must_reconcile(draft: &Draft<'_>) -> Result<bool, CommandError> {
+    let pause = draft.get_or_default(&key::pause())?;
     Ok(pause.until_reconciled)
 }
 
-pub(super) fn check_not_paused(books: &Draft<'_>) -> Result<(), Stop> {
-    match books.get(&key::pause())? {
+pub(super) fn check_not_paused(draft: &Draft<'_>) -> Result<(), CommandError> {
+    match draft.get(&key::pause())? {
         None => Ok(()),
         Some(_) => Err(Rejection::PayoutsPaused.into()),
     }

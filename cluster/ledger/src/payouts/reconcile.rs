@@ -19,76 +19,76 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 use row::payout::End;
 
-use crate::accounts::funds::room_atomic;
-use crate::arithmetic::{add, take};
+use crate::accounts::funds::remaining_supply_atomic;
+use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::check::{check_address, check_hash, check_reason, hex, invalid};
 use crate::command::{
     Account, ConfirmPayout, ExecutedSpend, PaidTo, Payee, ReconcilePayouts, Settings,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
 use crate::payouts::open::{open, withdraw};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{day, fee_budget, inputs, recovery};
+use crate::payouts::{daily_limit, fee_budget, inputs, recovery};
 use crate::record::each;
-use crate::settings::is_fee_borne_by_pool;
+use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
-use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::has_correction_rules;
 use crate::{Outcome, Rejection, key};
 
 /// Records one transaction, completes the reconciliation, or both.
 pub(crate) fn reconcile(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ReconcilePayouts,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let Some(mut pause) = books.get(&key::pause())? else {
+    let Some(mut pause) = draft.get(&key::pause())? else {
         return Err(Rejection::PayoutsNotPaused.into());
     };
-    check_blocks(books, command.stable_height)?;
-    let has_corrections = has_corrections(books)?;
+    check_blocks(draft, command.stable_height)?;
+    let has_corrections = has_correction_rules(draft)?;
     let is_restored = pause.until_reconciled && has_corrections;
     if let Some(spend) = &command.spend
-        && !is_booked(books, spend)?
+        && !is_recorded(draft, spend)?
     {
-        check_spend(books, settings, spend)?;
-        match matching_payout(books, spend)? {
+        check_spend(draft, settings, spend)?;
+        match matching_payout(draft, spend)? {
             Some(confirmation) => {
-                confirm(books, &confirmation)?;
+                confirm(draft, &confirmation)?;
             }
-            None => book(books, settings, spend, is_restored, &command.reason)?,
+            None => record_spend(draft, settings, spend, is_restored, &command.reason)?,
         }
     }
     if is_restored {
-        recovery::offset_through_today(books, settings)?;
+        recovery::offset_through_today(draft, settings)?;
     }
     if command.is_complete && has_corrections {
-        recovery::cover(books, settings, is_restored, &command.reason)?;
+        recovery::cover(draft, settings, is_restored, &command.reason)?;
     }
     if command.is_complete {
         pause.until_reconciled = false;
-        books.put(key::pause(), &pause);
+        draft.put(key::pause(), &pause);
     }
     let change = row::audit::Change::PayoutsReconciled(command.is_complete);
-    audit(books, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 /// Rejects the command while a stable block is unsettled or not fully distributed.
-fn check_blocks(books: &Draft<'_>, stable_height: u64) -> Result<(), Stop> {
+fn check_blocks(draft: &Draft<'_>, stable_height: u64) -> Result<(), CommandError> {
     let mut waiting = Vec::new();
     for range in [key::blocks_maturing(), key::blocks_undistributed()] {
-        each(books.state(), range, Direction::Ascending, |_, found| {
+        each(draft.state(), range, Direction::Ascending, |_, found| {
             waiting.push(found.number);
             Ok(ControlFlow::Continue(()))
         })?;
     }
     for number in waiting {
-        let block = books.get_or_default(&key::block(number))?;
+        let block = draft.get_or_default(&key::block(number))?;
         if block.height <= stable_height {
             let problem = format!(
                 "is {stable_height}, but block {} at height {} is not settled yet: wait until it \
@@ -103,42 +103,46 @@ fn check_blocks(books: &Draft<'_>, stable_height: u64) -> Result<(), Stop> {
 }
 
 /// Returns whether the transaction already belongs to a confirmed payout.
-fn is_booked(books: &Draft<'_>, spend: &ExecutedSpend) -> Result<bool, Stop> {
-    let owner = books.get(&key::variant_owner(&spend.tx_hash))?;
+fn is_recorded(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<bool, CommandError> {
+    let owner = draft.get(&key::variant_owner(&spend.tx_hash))?;
     let Some(owner) = owner else {
         return Ok(false);
     };
-    let payout = books.get_or_default(&key::payout(owner.number))?;
-    let is_it = |end: &End| matches!(end, End::Confirmed(end) if end.tx_hash == spend.tx_hash);
-    Ok(payout.end.as_ref().is_some_and(is_it))
+    let payout = draft.get_or_default(&key::payout(owner.number))?;
+    let is_same_tx = |end: &End| matches!(end, End::Confirmed(end) if end.tx_hash == spend.tx_hash);
+    Ok(payout.end.as_ref().is_some_and(is_same_tx))
 }
 
-fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) -> Result<(), Stop> {
+fn check_spend(
+    draft: &Draft<'_>,
+    settings: &Settings,
+    spend: &ExecutedSpend,
+) -> Result<(), CommandError> {
     check_hash("tx_hash", &spend.tx_hash)?;
     check_hash("block_hash", &spend.block_hash)?;
     if spend.nonce == u64::MAX {
         return Err(invalid("nonce", "must be below the maximum 64-bit value").into());
     }
-    if spend.fee_atomic > books.coin.supply_max_atomic {
+    if spend.fee_atomic > draft.coin.supply_max_atomic {
         return Err(invalid("fee_atomic", "exceeds the maximum supply").into());
     }
-    if inputs::is_of_version_9(spend) {
-        inputs::check_spend(books, spend)?;
+    if inputs::spend_needs_version_9(spend) {
+        inputs::check_spend(draft, spend)?;
     }
-    let payees_max = books.coin.payees_max;
+    let payees_max = draft.coin.payees_max;
     if spend.payees.is_empty() != spend.is_written_off || spend.payees.len() > payees_max as usize {
         return Err(invalid("payees", format!("must have 1 to {payees_max} entries")).into());
     }
     let mut seen = BTreeSet::new();
     for PaidTo { address, amount_atomic } in &spend.payees {
-        check_address(books, "address", address)?;
+        check_address(draft, "address", address)?;
         if *address == settings.pool_address {
             return Err(invalid("address", "must not be the pool's own address").into());
         }
         if !seen.insert(address) {
             return Err(invalid("payees", format!("{address} is listed twice")).into());
         }
-        if *amount_atomic == 0 || *amount_atomic > books.coin.supply_max_atomic {
+        if *amount_atomic == 0 || *amount_atomic > draft.coin.supply_max_atomic {
             let problem = "must be above 0 and at most the maximum supply";
             return Err(invalid("amount_atomic", problem).into());
         }
@@ -149,9 +153,9 @@ fn check_spend(books: &Draft<'_>, settings: &Settings, spend: &ExecutedSpend) ->
 /// Returns the confirmation of the open or abandoned payout that has this transaction as a variant.
 /// An open payout whose nonce was used by another transaction can never execute, so it is refunded.
 fn matching_payout(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     spend: &ExecutedSpend,
-) -> Result<Option<ConfirmPayout>, Stop> {
+) -> Result<Option<ConfirmPayout>, CommandError> {
     let confirmation = |payout_id| ConfirmPayout {
         payout_id,
         tx_hash: spend.tx_hash.clone(),
@@ -159,44 +163,44 @@ fn matching_payout(
         topoheight: spend.topoheight,
     };
     if !spend.inputs.is_empty() {
-        return match books.get(&key::variant_owner(&spend.tx_hash))? {
+        return match draft.get(&key::variant_owner(&spend.tx_hash))? {
             Some(owner) => Ok(Some(confirmation(owner.number))),
-            None => inputs::make_room(books, spend).map(|()| None),
+            None => inputs::end_conflicting_payout(draft, spend).map(|()| None),
         };
     }
-    let head = books.get_or_default(&key::payout_head())?;
-    if let Some(owner) = books.get(&key::variant_owner(&spend.tx_hash))?
+    let head = draft.get_or_default(&key::payout_head())?;
+    if let Some(owner) = draft.get(&key::variant_owner(&spend.tx_hash))?
         && owner.number != head.open_id
-        && has_corrections(books)?
+        && has_correction_rules(draft)?
     {
         return Ok(Some(confirmation(owner.number)));
     }
     if head.open_id == 0 {
         return Ok(None);
     }
-    let payout = open(books, head.open_id)?;
+    let payout = open(draft, head.open_id)?;
     if payout.nonce != spend.nonce {
         let problem =
             format!("must be {}: the open payout's nonce must be reconciled first", payout.nonce);
         return Err(invalid("nonce", problem).into());
     }
-    if find_variant(books, &payout, &spend.tx_hash)?.is_some() {
+    if find_variant(draft, &payout, &spend.tx_hash)?.is_some() {
         return Ok(Some(confirmation(payout.id)));
     }
     let reason = format!("transaction {} has used its nonce", hex(&spend.tx_hash));
-    withdraw(books, payout, &reason)?;
+    withdraw(draft, payout, &reason)?;
     Ok(None)
 }
 
 /// Creates a confirmed payout for a transaction that matches no payout in the ledger.
-fn book(
-    books: &mut Draft<'_>,
+fn record_spend(
+    draft: &mut Draft<'_>,
     settings: &Settings,
     spend: &ExecutedSpend,
     is_restored: bool,
     reason: &str,
-) -> Result<(), Stop> {
-    let mut head = books.get_or_default(&key::payout_head())?;
+) -> Result<(), CommandError> {
+    let mut head = draft.get_or_default(&key::payout_head())?;
     if spend.inputs.is_empty() && spend.nonce < head.nonce_floor {
         let problem = format!(
             "is {}, but the ledger has already used all nonces below {}",
@@ -204,54 +208,54 @@ fn book(
         );
         return Err(invalid("nonce", problem).into());
     }
-    let known = books.get(&key::variant_owner(&spend.tx_hash))?;
+    let known = draft.get(&key::variant_owner(&spend.tx_hash))?;
     if let Some(known) = known {
         let problem = format!("belongs to payout {}, which was abandoned", known.number);
         return Err(invalid("tx_hash", problem).into());
     }
     let id = add(head.last_id, 1, "payout id")?;
     let spend = &as_recorded(spend, id);
-    books.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
-    let of_pool = match is_fee_borne_by_pool(settings) {
-        true => spend.fee_atomic.min(fee_budget::available_atomic(books)?),
+    draft.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
+    let pool_part = match pool_pays_network_fee(settings) {
+        true => spend.fee_atomic.min(fee_budget::available_atomic(draft)?),
         false => 0,
     };
     let mut payout = row::Payout {
         id,
         nonce: spend.nonce,
-        payees: payees_of(spend, spend.fee_atomic - of_pool)?,
-        reserved_at_ms: books.time_ms,
-        term: books.entry.term,
+        payees: payees_of(spend, spend.fee_atomic - pool_part)?,
+        reserved_at_ms: draft.time_ms,
+        term: draft.entry.term,
         variants: 1,
         inputs: spend.inputs.clone(),
         reserved_height: spend.inputs.first().map_or(0, |_| spend.topoheight),
-        pool_fee_budget_atomic: of_pool,
-        pool_fee_budget_from: fee_budget::set_aside(books, of_pool)?,
+        pool_fee_budget_atomic: pool_part,
+        pool_fee_budget_from: fee_budget::set_aside(draft, pool_part)?,
         ..row::Payout::default()
     };
     let mut debits = 0_u64;
     for payee in &payout.payees {
         debits = add(debits, payee.debit_atomic, "debits")?;
-        charge(books, payee, is_restored)?;
+        charge(draft, payee, is_restored)?;
         let index = row::Reference { number: id };
-        books.put(key::miner_payout(&payee.address, id), &index);
+        draft.put(key::miner_payout(&payee.address, id), &index);
     }
-    fee_budget::close(books, &payout, of_pool)?;
+    fee_budget::close(draft, &payout, pool_part)?;
     payout.end = Some(End::Confirmed(row::Confirmed {
         tx_hash: spend.tx_hash.clone(),
         block_hash: spend.block_hash.clone(),
         topoheight: spend.topoheight,
-        confirmed_at_ms: books.time_ms,
+        confirmed_at_ms: draft.time_ms,
     }));
-    store(books, &payout, spend)?;
-    let today = day::day_of(books.time_ms);
-    let taken = day::taken_on(&head, today);
+    store(draft, &payout, spend)?;
+    let today = daily_limit::day_of(draft.time_ms);
+    let taken = daily_limit::used_on(&head, today);
     head.day_debit_atomic = add(taken, debits, "daily debits")?;
     head.day = today;
     head.last_id = id;
     head.nonce_floor = add(spend.nonce, 1, "nonce")?;
-    head.last_reserved_ms = books.time_ms;
-    books.put(key::payout_head(), &head);
+    head.last_reserved_ms = draft.time_ms;
+    draft.put(key::payout_head(), &head);
     Ok(())
 }
 
@@ -267,7 +271,11 @@ fn as_recorded(spend: &ExecutedSpend, id: u64) -> ExecutedSpend {
     spend
 }
 
-fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> Result<(), Stop> {
+fn store(
+    draft: &mut Draft<'_>,
+    payout: &row::Payout,
+    spend: &ExecutedSpend,
+) -> Result<(), CommandError> {
     let id = payout.id;
     // The transaction's bytes are unknown and no longer needed.
     let variant = row::Variant {
@@ -277,11 +285,11 @@ fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> 
         reference_topoheight: 0,
         coin_data: Vec::new(),
     };
-    books.put(key::variant(id, 0), &variant);
+    draft.put(key::variant(id, 0), &variant);
     let owner = row::Reference { number: id };
-    books.put(key::variant_owner(&spend.tx_hash), &owner);
-    books.put(key::payout(id), payout);
-    books.change(key::totals(), |totals| {
+    draft.put(key::variant_owner(&spend.tx_hash), &owner);
+    draft.put(key::payout(id), payout);
+    draft.change(key::totals(), |totals| {
         totals.payouts = add(totals.payouts, 1, "number of payouts")?;
         Ok(())
     })
@@ -289,11 +297,11 @@ fn store(books: &mut Draft<'_>, payout: &row::Payout, spend: &ExecutedSpend) -> 
 
 /// Returns the payees with the fee split equally among them. Leftover units go one each to the
 /// first payees.
-fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Stop> {
+fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, CommandError> {
     let count = spend.payees.len().max(1) as u64;
-    let (part, left) = (fee_atomic / count, fee_atomic % count);
+    let (part, remainder) = (fee_atomic / count, fee_atomic % count);
     let payee = |(paid, position): (&PaidTo, u64)| {
-        let part = part + u64::from(position < left);
+        let part = part + u64::from(position < remainder);
         Ok(Payee {
             address: paid.address.clone(),
             debit_atomic: add(paid.amount_atomic, part, "debit")?,
@@ -304,22 +312,22 @@ fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Stop>
 }
 
 /// Debits a payment from a balance. Any shortfall is attributed to lost work.
-fn charge(books: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<(), Stop> {
-    let mut open = books.open_miner(&payee.address)?;
+fn charge(draft: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<(), CommandError> {
+    let mut open = draft.open_miner(&payee.address)?;
     let lost = payee.debit_atomic.saturating_sub(open.miner.balance_atomic);
-    if lost > room_atomic(books)? {
+    if lost > remaining_supply_atomic(draft)? {
         return Err(invalid("amount_atomic", "exceeds the maximum supply").into());
     }
     if is_restored {
         open.miner.prepaid_atomic = add(open.miner.prepaid_atomic, lost, "prepaid amount")?;
     }
-    let part = take(payee.debit_atomic, payee.transfer_atomic, "fee portion")?;
+    let part = subtract(payee.debit_atomic, payee.transfer_atomic, "fee portion")?;
     for (from, to, amount) in [
         (Account::Reconciled, Account::Mature, lost),
         (Account::Mature, Account::Paid, payee.transfer_atomic),
         (Account::Mature, Account::NetworkFees, part),
     ] {
-        books.transfer_of(&mut open, from, to, amount)?;
+        draft.transfer_for(&mut open, from, to, amount)?;
     }
-    books.close_miner(open)
+    draft.close_miner(open)
 }

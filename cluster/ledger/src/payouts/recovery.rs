@@ -16,109 +16,116 @@ use row::EntryKind;
 
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::{bonus, day_of};
 use crate::journal::Subject;
 use crate::key;
 use crate::miners::OpenMiner;
 use crate::payouts::fee_budget::SOURCES;
-use crate::stop::Stop;
 use crate::version::is_finalized;
-use crate::version::known::WALLET_VERSION;
+use crate::version::supported::WALLET_VERSION;
 
 /// Covers `reconciled` from the pool's accounts, up to their balances.
 ///
 /// After a restore, the bonus pool and the reserve are used first, because they funded the lost
 /// credits. Otherwise the fees are used first. Bought coins follow the fees.
 pub(super) fn cover(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     is_restored: bool,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let mut sources = SOURCES.to_vec();
-    if is_finalized(books, WALLET_VERSION)? {
+    if is_finalized(draft, WALLET_VERSION)? {
         sources.push(Account::Bought);
     }
     sources.insert(if is_restored { 0 } else { sources.len() }, Account::Reserve);
-    if is_restored && bonus::was_due_at_restore(books, settings)? {
+    if is_restored && bonus::was_due_at_restore(draft, settings)? {
         sources.insert(0, Account::Bonus);
     }
-    books.begin_entry(EntryKind::FundsMoved, Subject::Pool, reason);
+    draft.begin_entry(EntryKind::FundsMoved, Subject::Pool, reason);
     let mut covers = Vec::new();
     for source in sources {
-        let amount_atomic = books.account(Account::Reconciled)?.min(books.account(source)?);
+        let amount_atomic = draft.account(Account::Reconciled)?.min(draft.account(source)?);
         if amount_atomic > 0 {
-            books.transfer(source, Account::Reconciled, amount_atomic)?;
+            draft.transfer(source, Account::Reconciled, amount_atomic)?;
             covers.push(row::Cover { account: source.into(), amount_atomic });
         }
     }
     if !is_restored {
         return Ok(());
     }
-    books.change(key::recovery(), |recovery| {
+    draft.change(key::recovery(), |recovery| {
         recovery.covers.append(&mut covers);
         Ok(())
     })
 }
 
 /// Returns the ledger time of the latest restore, or 0 if there was none.
-pub(crate) fn restored_at_ms(books: &Draft<'_>) -> Result<u64, Stop> {
-    Ok(books.get_or_default(&key::beginning())?.time_ms)
+pub(crate) fn restored_at_ms(draft: &Draft<'_>) -> Result<u64, CommandError> {
+    Ok(draft.get_or_default(&key::beginning())?.time_ms)
 }
 
 /// Makes the daily run offset the credits for all fees recorded up to and including today.
-pub(crate) fn offset_through_today(books: &mut Draft<'_>, settings: &Settings) -> Result<(), Stop> {
-    if settings.incentives.is_none() && books.account(Account::Incentives)? == 0 {
+pub(crate) fn offset_through_today(
+    draft: &mut Draft<'_>,
+    settings: &Settings,
+) -> Result<(), CommandError> {
+    if settings.incentives.is_none() && draft.account(Account::Incentives)? == 0 {
         return Ok(());
     }
-    let today = day_of(books.time_ms);
-    books.change(key::recovery(), |recovery| {
+    let today = day_of(draft.time_ms);
+    draft.change(key::recovery(), |recovery| {
         recovery.until_day = today;
         Ok(())
     })
 }
 
 /// Carries the offsets of skipped days over to this run, which also credits their fees.
-pub(crate) fn begin_run(books: &mut Draft<'_>, previous_day: u64, day: u64) -> Result<(), Stop> {
-    let mut recovery = books.get_or_default(&key::recovery())?;
+pub(crate) fn begin_run(
+    draft: &mut Draft<'_>,
+    previous_day: u64,
+    day: u64,
+) -> Result<(), CommandError> {
+    let mut recovery = draft.get_or_default(&key::recovery())?;
     if (previous_day + 1..day).contains(&recovery.until_day) {
         recovery.until_day = day;
-        books.put(key::recovery(), &recovery);
+        draft.put(key::recovery(), &recovery);
     }
     Ok(())
 }
 
 /// Offsets a rebate or commission if the run for `day` may repeat a lost run.
 pub(crate) fn offset_daily(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     open: &mut OpenMiner,
     day: u64,
     credit_atomic: u64,
-) -> Result<(), Stop> {
-    if open.miner.prepaid_atomic == 0 || day > books.get_or_default(&key::recovery())?.until_day {
+) -> Result<(), CommandError> {
+    if open.miner.prepaid_atomic == 0 || day > draft.get_or_default(&key::recovery())?.until_day {
         return Ok(());
     }
-    offset(books, open, credit_atomic)
+    offset(draft, open, credit_atomic)
 }
 
 /// Offsets a new credit against the amount that was prepaid to the miner before the restore.
 pub(crate) fn offset(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     open: &mut OpenMiner,
     credit_atomic: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let mut left_atomic = credit_atomic.min(open.miner.prepaid_atomic);
     if left_atomic == 0 {
         return Ok(());
     }
     open.miner.prepaid_atomic -= left_atomic;
-    let mut recovery = books.get_or_default(&key::recovery())?;
-    let mut uncovered_atomic = books.account(Account::Reconciled)?;
+    let mut recovery = draft.get_or_default(&key::recovery())?;
+    let mut uncovered_atomic = draft.account(Account::Reconciled)?;
     let mut refund = |to, owed_atomic: &mut u64| {
         let amount_atomic = left_atomic.min(*owed_atomic);
         left_atomic -= amount_atomic;
         *owed_atomic -= amount_atomic;
-        books.transfer_apart(EntryKind::CreditOffset, open, to, amount_atomic)
+        draft.transfer_separately(EntryKind::CreditOffset, open, to, amount_atomic)
     };
     refund(Account::Reconciled, &mut uncovered_atomic)?;
     for cover in recovery.covers.iter_mut().rev() {
@@ -127,6 +134,6 @@ pub(crate) fn offset(
     // The remainder was covered manually.
     refund(Account::FeesPplns, &mut { u64::MAX })?;
     recovery.covers.retain(|cover| cover.amount_atomic > 0);
-    books.put(key::recovery(), &recovery);
+    draft.put(key::recovery(), &recovery);
     Ok(())
 }

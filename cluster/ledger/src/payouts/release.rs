@@ -6,16 +6,19 @@ use row::payout::End;
 use crate::audits::audit;
 use crate::command::ReleasePayout;
 use crate::draft::Draft;
-use crate::payouts::open::{check_term, find, give_back, open};
-use crate::stop::Stop;
+use crate::error::CommandError;
+use crate::payouts::open::{check_term, find, open, refund_payout};
 use crate::{Outcome, Rejection};
 
 /// Returns the amounts of an unsigned payout to the balances. Such a payout cannot have been sent.
-pub(crate) fn release(books: &mut Draft<'_>, command: &ReleasePayout) -> Result<Outcome, Stop> {
-    check_term(books, command.term)?;
+pub(crate) fn release(
+    draft: &mut Draft<'_>,
+    command: &ReleasePayout,
+) -> Result<Outcome, CommandError> {
+    check_term(draft, command.term)?;
     let id = command.payout_id;
-    let payout = match find(books, id)? {
-        row::Payout { end: None, .. } => open(books, id)?,
+    let payout = match find(draft, id)? {
+        row::Payout { end: None, .. } => open(draft, id)?,
         row::Payout { end: Some(End::Released(_)), .. } => return Ok(Outcome::Done),
         _ => return Err(Rejection::PayoutNotOpen(id).into()),
     };
@@ -24,12 +27,12 @@ pub(crate) fn release(books: &mut Draft<'_>, command: &ReleasePayout) -> Result<
     }
     let end = End::Released(row::Released {
         reason: command.reason.clone(),
-        released_at_ms: books.time_ms,
+        released_at_ms: draft.time_ms,
     });
-    give_back(books, payout, end, &command.reason)?;
+    refund_payout(draft, payout, end, &command.reason)?;
     if command.is_manual {
         let change = row::audit::Change::PayoutReleased(id);
-        audit(books, &command.reason, change)?;
+        audit(draft, &command.reason, change)?;
     }
     Ok(Outcome::Done)
 }

@@ -9,64 +9,64 @@ use crate::arithmetic::add;
 use crate::check::{check_address, invalid};
 use crate::command::{Account, Payee, ReservePayout, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
+use crate::miner_settings::check_not_held;
 use crate::payouts::open::{check_term, find, open_ids, set_open_ids};
 use crate::payouts::pause::check_not_paused;
-use crate::payouts::{approval, day, fee_budget, inputs};
-use crate::settings::is_fee_borne_by_pool;
-use crate::stop::Stop;
-use crate::terms::check_not_held;
+use crate::payouts::{approval, daily_limit, fee_budget, inputs};
+use crate::settings::pool_pays_network_fee;
 use crate::{Outcome, Rejection, key};
 
 /// Opens a payout.
 ///
 /// Idempotent while the payout is open, so the proposer can retry after a lost response.
-pub(crate) fn make_reservation(
-    books: &mut Draft<'_>,
+pub(crate) fn reserve_payout(
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ReservePayout,
-) -> Result<Outcome, Stop> {
-    check_term(books, command.term)?;
-    let mut head = books.get_or_default(&key::payout_head())?;
+) -> Result<Outcome, CommandError> {
+    check_term(draft, command.term)?;
+    let mut head = draft.get_or_default(&key::payout_head())?;
     let open = open_ids(&head);
-    if open.contains(&command.payout_id) && is_repeated(books, command)? {
+    if open.contains(&command.payout_id) && is_repeated(draft, command)? {
         return Ok(Outcome::Done);
     }
     let open_max = match command.inputs.is_empty() {
         true => 1,
-        false => books.coin.open_payouts_max as usize,
+        false => draft.coin.open_payouts_max as usize,
     };
     if open.len() >= open_max {
         return Err(Rejection::PayoutOpen(head.open_id).into());
     }
-    check_not_paused(books)?;
+    check_not_paused(draft)?;
     let id = add(head.last_id, 1, "payout id")?;
     check_sequence(command, id, head.nonce_floor)?;
     for payee in &command.payees {
-        check_address(books, "address", &payee.address)?;
+        check_address(draft, "address", &payee.address)?;
     }
     let debits = check_payees(settings, &command.payees)?;
-    inputs::bind(books, &mut head, command)?;
-    day::take(&mut head, settings, books.time_ms, debits, books.coin.currency)?;
-    check_fee_budget(books, settings, command)?;
+    inputs::bind(draft, &mut head, command)?;
+    daily_limit::consume(&mut head, settings, draft.time_ms, debits, draft.coin.currency)?;
+    check_fee_budget(draft, settings, command)?;
     let payment = row::UnapprovedPayment {
         payout_id: id,
         sale_id: 0,
-        moved_atomic: books.view().moved_part_of_payees(&command.payees)?,
+        moved_atomic: draft.view().moved_part_of_payees(&command.payees)?,
     };
-    let needs_approval = approval::decide(books, settings, debits, payment)?;
-    books.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
+    let needs_approval = approval::decide(draft, settings, debits, payment)?;
+    draft.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
     for payee in &command.payees {
-        move_to_in_flight(books, payee)?;
-        books.put(key::miner_payout(&payee.address, id), &row::Reference { number: id });
+        move_to_in_flight(draft, payee)?;
+        draft.put(key::miner_payout(&payee.address, id), &row::Reference { number: id });
     }
     let pool_fee_budget_atomic = command.pool_fee_budget_atomic;
-    let pool_fee_budget_from = fee_budget::set_aside(books, pool_fee_budget_atomic)?;
+    let pool_fee_budget_from = fee_budget::set_aside(draft, pool_fee_budget_atomic)?;
     let payout = row::Payout {
         id,
         nonce: command.nonce,
         payees: command.payees.clone(),
-        reserved_at_ms: books.time_ms,
+        reserved_at_ms: draft.time_ms,
         term: command.term,
         needs_approval,
         needs_two_approvals: needs_approval && settings.payout_two_approvals,
@@ -76,14 +76,18 @@ pub(crate) fn make_reservation(
         reserved_height: command.reserved_height,
         ..row::Payout::default()
     };
-    books.put(key::payout(id), &payout);
+    draft.put(key::payout(id), &payout);
     add_open(&mut head, &payout, debits)?;
     head.is_round_unfinished = command.continues_round;
-    books.put(key::payout_head(), &head);
+    draft.put(key::payout_head(), &head);
     Ok(Outcome::Done)
 }
 
-fn add_open(head: &mut row::PayoutHead, payout: &row::Payout, debits: u64) -> Result<(), Stop> {
+fn add_open(
+    head: &mut row::PayoutHead,
+    payout: &row::Payout,
+    debits: u64,
+) -> Result<(), CommandError> {
     let mut open = open_ids(head);
     open.push(payout.id);
     set_open_ids(head, open);
@@ -95,15 +99,15 @@ fn add_open(head: &mut row::PayoutHead, payout: &row::Payout, debits: u64) -> Re
     Ok(())
 }
 
-fn is_repeated(books: &Draft<'_>, command: &ReservePayout) -> Result<bool, Stop> {
-    let payout = find(books, command.payout_id)?;
+fn is_repeated(draft: &Draft<'_>, command: &ReservePayout) -> Result<bool, CommandError> {
+    let payout = find(draft, command.payout_id)?;
     Ok(command.inputs == payout.inputs
         && command.nonce == payout.nonce
         && command.payees == payout.payees
         && command.pool_fee_budget_atomic == payout.pool_fee_budget_atomic)
 }
 
-fn check_sequence(command: &ReservePayout, id: u64, nonce_floor: u64) -> Result<(), Stop> {
+fn check_sequence(command: &ReservePayout, id: u64, nonce_floor: u64) -> Result<(), CommandError> {
     check_order(command.payout_id, command.payout_id == id, id)?;
     check_order(command.nonce, command.nonce >= nonce_floor, nonce_floor)?;
     if command.nonce == u64::MAX {
@@ -112,8 +116,8 @@ fn check_sequence(command: &ReservePayout, id: u64, nonce_floor: u64) -> Result<
     Ok(())
 }
 
-fn check_order(given: u64, is_next: bool, expected: u64) -> Result<(), Rejection> {
-    if is_next { Ok(()) } else { Err(Rejection::PayoutOutOfOrder { given, expected }) }
+fn check_order(actual: u64, is_next: bool, expected: u64) -> Result<(), Rejection> {
+    if is_next { Ok(()) } else { Err(Rejection::PayoutOutOfOrder { provided: actual, expected }) }
 }
 
 /// Returns the sum of the debits.
@@ -140,13 +144,13 @@ fn check_payees(settings: &Settings, payees: &[Payee]) -> Result<u64, Rejection>
 ///
 /// Rejects a pool budget if the payees pay the fee, and a payee contribution if the pool pays it.
 fn check_fee_budget(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ReservePayout,
-) -> Result<(), Stop> {
-    let asked_atomic = command.pool_fee_budget_atomic;
-    if !is_fee_borne_by_pool(settings) {
-        return match asked_atomic {
+) -> Result<(), CommandError> {
+    let requested_atomic = command.pool_fee_budget_atomic;
+    if !pool_pays_network_fee(settings) {
+        return match requested_atomic {
             0 => Ok(()),
             _ => {
                 Err(invalid("pool_fee_budget_atomic", "must be 0: the payees pay the network fee")
@@ -154,18 +158,18 @@ fn check_fee_budget(
             }
         };
     }
-    let bears = |payee: &&Payee| payee.debit_atomic != payee.transfer_atomic;
-    if let Some(payee) = command.payees.iter().find(bears) {
+    let pays_fee = |payee: &&Payee| payee.debit_atomic != payee.transfer_atomic;
+    if let Some(payee) = command.payees.iter().find(pays_fee) {
         let problem =
             format!("must equal the debit for {}: the pool pays the network fee", payee.address);
         return Err(invalid("transfer_atomic", problem).into());
     }
-    let pool_fees_atomic = fee_budget::available_atomic(books)?;
-    if asked_atomic > pool_fees_atomic {
+    let pool_fees_atomic = fee_budget::available_atomic(draft)?;
+    if requested_atomic > pool_fees_atomic {
         return Err(Rejection::PoolFeesTooLow {
-            asked_atomic,
+            requested_atomic,
             pool_fees_atomic,
-            currency: books.coin.currency,
+            currency: draft.coin.currency,
         }
         .into());
     }
@@ -188,20 +192,20 @@ fn check_payee(settings: &Settings, payee: &Payee) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn move_to_in_flight(books: &mut Draft<'_>, payee: &Payee) -> Result<(), Stop> {
+fn move_to_in_flight(draft: &mut Draft<'_>, payee: &Payee) -> Result<(), CommandError> {
     let debit_atomic = payee.debit_atomic;
-    check_not_held(books, &payee.address)?;
-    let miner = books.get_or_default(&key::miner(&payee.address))?;
+    check_not_held(draft, &payee.address)?;
+    let miner = draft.get_or_default(&key::miner(&payee.address))?;
     if miner.balance_atomic < debit_atomic {
         let address = payee.address.clone();
         return Err(Rejection::InsufficientBalance {
             address,
             debit_atomic,
-            currency: books.coin.currency,
+            currency: draft.coin.currency,
         }
         .into());
     }
-    let mut open = books.open_miner(&payee.address)?;
-    books.transfer_of(&mut open, Account::Mature, Account::InFlight, debit_atomic)?;
-    books.close_miner(open)
+    let mut open = draft.open_miner(&payee.address)?;
+    draft.transfer_for(&mut open, Account::Mature, Account::InFlight, debit_atomic)?;
+    draft.close_miner(open)
 }

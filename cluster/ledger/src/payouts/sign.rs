@@ -5,12 +5,12 @@ use raftpool_proto::ledger as row;
 use crate::check::{check_hash, invalid};
 use crate::command::SignPayout;
 use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::miner_settings::check_not_held;
 use crate::payouts::approval;
 use crate::payouts::open::{check_term, open, sums};
 use crate::payouts::pause::check_not_paused;
 use crate::record::damaged;
-use crate::stop::Stop;
-use crate::terms::check_not_held;
 use crate::{Outcome, key};
 
 /// Maximum transaction size that the chain accepts.
@@ -24,9 +24,9 @@ const COIN_DATA_BYTES_MAX: usize = 32_768;
 pub const VARIANTS_MAX: u32 = 64;
 
 /// Appends a variant. Idempotent for a variant that is already stored.
-pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcome, Stop> {
-    check_term(books, command.term)?;
-    let mut payout = open(books, command.payout_id)?;
+pub(crate) fn sign(draft: &mut Draft<'_>, command: &SignPayout) -> Result<Outcome, CommandError> {
+    check_term(draft, command.term)?;
+    let mut payout = open(draft, command.payout_id)?;
     check_hash("tx_hash", &command.tx_hash)?;
     if command.tx.is_empty() || command.tx.len() > TX_BYTES_MAX {
         return Err(invalid("tx", "must be 1 to 1048576 bytes long").into());
@@ -42,47 +42,47 @@ pub(crate) fn sign(books: &mut Draft<'_>, command: &SignPayout) -> Result<Outcom
         fee_atomic: command.fee_atomic,
         reference_topoheight: command.reference_topoheight,
     };
-    if let Some(owner) = books.get(&key::variant_owner(&command.tx_hash))? {
-        return check_repeated(books, &payout, &variant, owner.number);
+    if let Some(owner) = draft.get(&key::variant_owner(&command.tx_hash))? {
+        return check_repeated(draft, &payout, &variant, owner.number);
     }
-    check_not_paused(books)?;
+    check_not_paused(draft)?;
     approval::check(&payout)?;
     // A signed payout may already have been sent and must complete, so holds only apply to the
     // first variant.
     if payout.variants == 0 {
         for payee in &payout.payees {
-            check_not_held(books, &payee.address)?;
+            check_not_held(draft, &payee.address)?;
         }
     }
     let fee_budget = sums(&payout).fee_budget;
     if command.fee_atomic > fee_budget {
         let problem = format!(
             "must not exceed the payout's fee budget of {}",
-            books.coin.currency.amount(fee_budget)
+            draft.coin.currency.amount(fee_budget)
         );
         return Err(invalid("fee_atomic", problem).into());
     }
     if payout.variants >= VARIANTS_MAX {
         return Err(invalid("payout_id", "has reached the limit of 64 variants per payout").into());
     }
-    books.put(key::variant(payout.id, payout.variants.into()), &variant);
-    books.put(key::variant_owner(&command.tx_hash), &row::Reference { number: payout.id });
+    draft.put(key::variant(payout.id, payout.variants.into()), &variant);
+    draft.put(key::variant_owner(&command.tx_hash), &row::Reference { number: payout.id });
     payout.variants += 1;
-    books.put(key::payout(payout.id), &payout);
+    draft.put(key::payout(payout.id), &payout);
     Ok(Outcome::Done)
 }
 
 /// Enforces invariant L6: a hash identifies exactly one transaction of one payout.
 fn check_repeated(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     payout: &row::Payout,
     variant: &row::Variant,
     owner: u64,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     if owner != payout.id {
         return Err(invalid("tx_hash", format!("belongs to payout {owner}")).into());
     }
-    match find_variant(books, payout, &variant.tx_hash)? {
+    match find_variant(draft, payout, &variant.tx_hash)? {
         Some(known) if known == *variant => Ok(Outcome::Done),
         Some(_) => Err(invalid("tx", "differs from the variant stored under its hash").into()),
         None => Err(damaged("payout of a variant").into()),
@@ -91,12 +91,12 @@ fn check_repeated(
 
 /// Returns the payout's variant with the given hash.
 pub(super) fn find_variant(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     payout: &row::Payout,
     tx_hash: &[u8],
-) -> Result<Option<row::Variant>, Stop> {
+) -> Result<Option<row::Variant>, CommandError> {
     for number in 0..payout.variants {
-        let variant = books.get(&key::variant(payout.id, number.into()))?;
+        let variant = draft.get(&key::variant(payout.id, number.into()))?;
         let variant = variant.ok_or_else(|| damaged("variant"))?;
         if variant.tx_hash == tx_hash {
             return Ok(Some(variant));

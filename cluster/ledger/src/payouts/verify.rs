@@ -7,7 +7,7 @@ use row::payout::End;
 
 use crate::command::Account;
 use crate::invariant::amount;
-use crate::payouts::day::day_of;
+use crate::payouts::daily_limit::day_of;
 use crate::payouts::open::{open_ids, split_fee};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
@@ -29,12 +29,12 @@ struct Sums {
     last_id: u64,
     nonce_floor: u64,
     /// First payout ID of the current wallet. Earlier payouts used the nonces of a previous wallet.
-    first_id_of_wallet: u64,
+    wallet_first_id: u64,
 }
 
 impl Sums {
-    fn resumed(known: &row::PayoutSums, first_id_of_wallet: u64) -> Self {
-        let is_of_wallet = known.last_id >= first_id_of_wallet;
+    fn resumed(known: &row::PayoutSums, wallet_first_id: u64) -> Self {
+        let is_current_wallet = known.last_id >= wallet_first_id;
         Self {
             paid: known.paid_atomic.into(),
             network_fees: known.network_fees_atomic.into(),
@@ -43,14 +43,14 @@ impl Sums {
             abandoned_ids: known.abandoned_ids.clone(),
             confirmed: known.confirmed,
             last_id: known.last_id,
-            nonce_floor: if is_of_wallet { known.nonce_floor } else { 0 },
-            first_id_of_wallet,
+            nonce_floor: if is_current_wallet { known.nonce_floor } else { 0 },
+            wallet_first_id,
             ..Self::default()
         }
     }
 
     fn use_nonce(&mut self, payout: &row::Payout) {
-        if payout.id >= self.first_id_of_wallet {
+        if payout.id >= self.wallet_first_id {
             self.nonce_floor = self.nonce_floor.max(payout.nonce + 1);
         }
     }
@@ -104,9 +104,14 @@ pub(crate) fn check(
     scan.check_equal("L5", || "open debit".into(), head.open_debit_atomic.into(), in_flight);
     for (account, found) in [(Account::Paid, sums.paid), (Account::NetworkFees, sums.network_fees)]
     {
-        let kept = amount(accounts, account);
+        let stored = amount(accounts, account);
         let found = i128::try_from(found).unwrap_or(i128::MAX);
-        scan.check_equal("L1", || format!("{account:?} according to payout records"), kept, found);
+        scan.check_equal(
+            "L1",
+            || format!("{account:?} according to payout records"),
+            stored,
+            found,
+        );
     }
     check_rules(scan, accounts, &head, &sums)?;
     scan.check_equal("L6", || "lowest free nonce".into(), head.nonce_floor, sums.nonce_floor);
@@ -114,8 +119,8 @@ pub(crate) fn check(
     scan.check_equal("L10", || "number of payouts".into(), totals.payouts, sums.confirmed);
     for (address, in_flight) in sums.in_flight {
         let miner = scan.load(key::miner(&address))?;
-        let what = || format!("in-flight amount of {address}");
-        scan.check_equal("L5", what, miner.in_flight_atomic, in_flight);
+        let label = || format!("in-flight amount of {address}");
+        scan.check_equal("L5", label, miner.in_flight_atomic, in_flight);
     }
     Ok(())
 }
@@ -149,10 +154,10 @@ fn check_rules(
     head: &row::PayoutHead,
     sums: &Sums,
 ) -> Result<(), StateError> {
-    let borne = i128::try_from(sums.network_fees_pool).unwrap_or(i128::MAX);
-    let what = || "network fees paid by the pool".into();
-    let kept = amount(accounts, Account::NetworkFeesPool);
-    scan.check_equal("L1", what, kept, borne);
+    let pool_paid = i128::try_from(sums.network_fees_pool).unwrap_or(i128::MAX);
+    let label = || "network fees paid by the pool".into();
+    let stored = amount(accounts, Account::NetworkFeesPool);
+    scan.check_equal("L1", label, stored, pool_paid);
     scan.check_equal(
         "L5",
         || "open fee budget".into(),
@@ -161,13 +166,13 @@ fn check_rules(
     );
     // `head.day` is the latest day with a reservation, even if that reservation was later released.
     let debits = sums.days.get(&head.day).copied().unwrap_or(0);
-    let what = || format!("debits of day {}", head.day);
-    scan.check_equal("L10", what, head.day_debit_atomic, debits);
+    let label = || format!("debits of day {}", head.day);
+    scan.check_equal("L10", label, head.day_debit_atomic, debits);
     let index = scan.keys(key::all_abandoned())?;
-    let what = || "abandoned payouts".into();
+    let label = || "abandoned payouts".into();
     let abandoned = sums.abandoned_ids.iter();
     let abandoned = abandoned.map(|id| key::abandoned(*id).into_bytes());
-    scan.check_equal("L10", what, index, abandoned.collect());
+    scan.check_equal("L10", label, index, abandoned.collect());
     Ok(())
 }
 
@@ -182,8 +187,8 @@ fn check_payout(
         Ok(())
     })?;
     let id = payout.id;
-    let kept = payout.variants as usize;
-    scan.check_equal("L10", || format!("variants of payout {id}"), kept, variants.len());
+    let stored = payout.variants as usize;
+    scan.check_equal("L10", || format!("variants of payout {id}"), stored, variants.len());
     for variant in &variants {
         let owner = scan.load(key::variant_owner(&variant.tx_hash))?;
         scan.check_equal("L6", || "payout of a transaction".into(), owner.number, id);
@@ -202,12 +207,12 @@ fn check_end(
     variants: &[row::Variant],
     sums: &mut Sums,
 ) {
-    let (id, kept) = (payout.id, variants.len());
+    let (id, stored) = (payout.id, variants.len());
     let pruned = payout.pruned.unwrap_or_default();
     let debits: u64 = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
-    let of_day = sums.days.entry(day_of(payout.reserved_at_ms)).or_default();
+    let day_debits = sums.days.entry(day_of(payout.reserved_at_ms)).or_default();
     if !matches!(payout.end, Some(End::Released(_))) {
-        *of_day += debits + pruned.debit_atomic;
+        *day_debits += debits + pruned.debit_atomic;
     }
     match &payout.end {
         None => {
@@ -218,7 +223,7 @@ fn check_end(
             }
         }
         Some(End::Released(_)) => {
-            scan.check_equal("L6", || format!("variants of cancelled payout {id}"), 0, kept);
+            scan.check_equal("L6", || format!("variants of cancelled payout {id}"), 0, stored);
         }
         Some(End::Abandoned(end)) => {
             if !end.keeps_nonce {
@@ -233,9 +238,9 @@ fn check_end(
             sums.paid += payout.payees.iter().map(|p| u128::from(p.transfer_atomic)).sum::<u128>();
             match variants.iter().find(|variant| variant.tx_hash == end.tx_hash) {
                 Some(variant) => {
-                    let (of_pool, of_payees) = split_fee(payout, variant.fee_atomic);
-                    sums.network_fees += u128::from(of_payees);
-                    sums.network_fees_pool += u128::from(of_pool);
+                    let (pool_part, payee_part) = split_fee(payout, variant.fee_atomic);
+                    sums.network_fees += u128::from(payee_part);
+                    sums.network_fees_pool += u128::from(pool_part);
                 }
                 None => scan.report("L6", format!("payout {id} has no confirmed variant")),
             }

@@ -5,7 +5,7 @@ use row::payout::End;
 
 use crate::command::Payee;
 use crate::key;
-use crate::payouts::day::{day_of, taken_on};
+use crate::payouts::daily_limit::{day_of, used_on};
 use crate::payouts::open::open_ids;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, hash};
@@ -42,9 +42,7 @@ pub enum PayoutStatus {
         confirmed_at_ms: u64,
     },
     /// Cancelled before anything was signed.
-    Released {
-        reason: String,
-    },
+    Released { reason: String },
     /// Abandoned after signing, because another transaction used its nonce or by an operator's
     /// decision.
     Abandoned {
@@ -115,16 +113,16 @@ impl Payout {
 impl LedgerView<'_> {
     /// Returns the reserved and signed payouts, oldest first.
     pub fn open_payouts(&self) -> Result<Vec<Payout>> {
-        self.listed_payouts(open_ids(&self.payout_head()?))
+        self.payouts_by_id(open_ids(&self.payout_head()?))
     }
 
     /// Returns the abandoned payouts whose anchor may be unspent. Only a payout with the same
     /// anchor may use their payees and inputs.
     pub fn executable_abandoned_payouts(&self) -> Result<Vec<Payout>> {
-        self.listed_payouts(self.payout_head()?.executable_abandoned_ids)
+        self.payouts_by_id(self.payout_head()?.executable_abandoned_ids)
     }
 
-    fn listed_payouts(&self, ids: Vec<u64>) -> Result<Vec<Payout>> {
+    fn payouts_by_id(&self, ids: Vec<u64>) -> Result<Vec<Payout>> {
         let read = |id| self.payout(id)?.ok_or_else(|| damaged("payout head"));
         ids.into_iter().map(read).collect()
     }
@@ -150,7 +148,7 @@ impl LedgerView<'_> {
     /// Returns a payout, reading its payees from the archive if they were pruned.
     pub fn payout(&self, id: u64) -> Result<Option<Payout>> {
         let payout = self.load(key::payout(id))?;
-        payout.map(|payout| self.whole_payout(payout)).transpose()
+        payout.map(|payout| self.read_with_archive(payout)).transpose()
     }
 
     /// Returns a payout, without its payees if they were pruned. Never reads the archive, because
@@ -163,13 +161,13 @@ impl LedgerView<'_> {
     /// Lists payouts with IDs below `before`, newest first, without reading the archive.
     pub fn stored_payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
         let range = key::payouts_below(before);
-        self.page_back(range, limit, |_, payout| self.read_payout(payout))
+        self.page_rev(range, limit, |_, payout| self.read_payout(payout))
     }
 
     /// Lists payouts with IDs below `before`, newest first.
     pub fn payouts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Payout>> {
         let range = key::payouts_below(before);
-        self.page_back(range, limit, |_, payout| self.whole_payout(payout))
+        self.page_rev(range, limit, |_, payout| self.read_with_archive(payout))
     }
 
     /// Lists a miner's payouts with IDs below `before`, newest first.
@@ -180,7 +178,7 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<Vec<Payout>> {
         let range = key::miner_payouts_below(address, before);
-        let mut ids = self.page_back(range, limit, |_, payout| Ok(payout.number))?;
+        let mut ids = self.page_rev(range, limit, |_, payout| Ok(payout.number))?;
         // An abandoned payout is never pruned, so the two lists can interleave.
         let miner = self.load(key::miner(address))?.unwrap_or_default().number;
         ids.extend(self.pruned_payout_ids(miner, before.unwrap_or(u64::MAX), limit)?);
@@ -222,8 +220,8 @@ impl LedgerView<'_> {
     }
 
     /// Returns the total debited by payouts reserved on the UTC day of `time_ms`.
-    pub fn payouts_taken_on_day_of(&self, time_ms: u64) -> Result<u64> {
-        Ok(taken_on(&self.payout_head()?, day_of(time_ms)))
+    pub fn payout_debits_on_day(&self, time_ms: u64) -> Result<u64> {
+        Ok(used_on(&self.payout_head()?, day_of(time_ms)))
     }
 
     /// Returns the IDs of the current wallet's abandoned payouts, oldest first.
@@ -238,7 +236,7 @@ impl LedgerView<'_> {
         Ok(self.load(key::payout_head())?.unwrap_or_default())
     }
 
-    fn whole_payout(&self, mut payout: row::Payout) -> Result<Payout> {
+    fn read_with_archive(&self, mut payout: row::Payout) -> Result<Payout> {
         if let Some(pruned) = payout.pruned {
             payout.payees = self.archived_payees(payout.id, pruned)?;
         }

@@ -9,8 +9,8 @@ use raftpool_proto::ledger as row;
 use crate::check::{check_hash, invalid};
 use crate::command::{RecordWalletHistory, Settings, WalletFunding, WalletStart};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::{Outcome, key};
 
 /// Recorded history of the coin's current wallet.
@@ -34,7 +34,7 @@ pub(crate) fn record(
     draft: &mut Draft<'_>,
     settings: &Settings,
     command: &RecordWalletHistory,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     if command.pool_address != settings.pool_address {
         return Err(invalid("pool_address", "must be the coin's current address").into());
     }
@@ -55,7 +55,10 @@ pub(crate) fn record(
 
 /// Starts the history of a new wallet. If `start` is `None`, a node records one as it does for a
 /// new pool.
-pub(crate) fn restart(draft: &mut Draft<'_>, start: Option<WalletStart>) -> Result<(), Stop> {
+pub(crate) fn restart(
+    draft: &mut Draft<'_>,
+    start: Option<WalletStart>,
+) -> Result<(), CommandError> {
     let history = row::WalletHistory {
         moved_at_ms: draft.time_ms,
         earlier_payouts: draft.get_or_default(&key::payout_head())?.last_id,

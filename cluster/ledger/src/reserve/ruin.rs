@@ -15,7 +15,7 @@ const ONE: u64 = 1 << 32;
 const LN_2: u64 = 2_977_044_472;
 
 /// Returns `E[W^2] / E[W]` for the block income `W`, rounded up.
-pub(super) fn swing(incomes: &[u64], expected_atomic: u64) -> u64 {
+pub(super) fn weighted_income(incomes: &[u64], expected_atomic: u64) -> u64 {
     if incomes.len() < INCOMES_MIN {
         return expected_atomic;
     }
@@ -36,15 +36,15 @@ pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) ->
         return fee;
     }
     let sum = |numbers: &[u64]| numbers.iter().map(|each| u128::from(*each)).sum::<u128>();
-    let (came, expected) = (sum(&incomes.amounts_atomic), sum(&incomes.expected_atomic));
+    let (actual, expected) = (sum(&incomes.amounts_atomic), sum(&incomes.expected_atomic));
     let cost = U256::from(expected) * U256::from(MILLION - fee);
-    let cost: u32 = cost.div_ceil(U256::from(came.max(1))).saturating_to();
+    let cost: u32 = cost.div_ceil(U256::from(actual.max(1))).saturating_to();
     MILLION.saturating_sub(cost).min(fee)
 }
 
 /// Returns `ln(1/p) E[W^2] / (2 f E[W])`, rounded up.
 pub(super) fn required_atomic(
-    swing_atomic: u64,
+    weighted_income_atomic: u64,
     margin_per_million: u32,
     ruin_per_million: u32,
 ) -> Option<u64> {
@@ -53,22 +53,23 @@ pub(super) fn required_atomic(
     }
     let doubled_margin = U256::from(2 * u64::from(margin_per_million)) * U256::from(ONE);
     let safety = U256::from(ln_of_inverse(ruin_per_million));
-    let required = U256::from(swing_atomic) * safety * U256::from(MILLION);
+    let required = U256::from(weighted_income_atomic) * safety * U256::from(MILLION);
     Some(required.div_ceil(doubled_margin).saturating_to())
 }
 
 /// Returns `exp(-2 f R E[W] / E[W^2])` in millionths, rounded up.
 pub(super) fn ruin_per_million(
     held_atomic: u64,
-    swing_atomic: u64,
+    weighted_income_atomic: u64,
     margin_per_million: u32,
 ) -> u32 {
-    if swing_atomic == 0 {
+    if weighted_income_atomic == 0 {
         return if held_atomic > 0 && margin_per_million > 0 { 0 } else { MILLION };
     }
     // Base-2 exponent, in units of 2^-32.
     let exponent = U256::from(2 * u64::from(margin_per_million)) * U256::from(held_atomic);
-    let exponent: U256 = (exponent << 64) / (U256::from(MILLION) * U256::from(swing_atomic));
+    let exponent: U256 =
+        (exponent << 64) / (U256::from(MILLION) * U256::from(weighted_income_atomic));
     let exponent = (exponent / U256::from(LN_2)).saturating_to::<u128>();
     if exponent >= u128::from(ONE) * 64 {
         return 0;
@@ -125,31 +126,31 @@ fn power_of_half(fraction: u64) -> u64 {
 mod tests {
     use super::*;
 
-    fn close_to(found: u64, wanted: f64, tolerance: f64) {
+    fn assert_close(found: u64, expected: f64, tolerance: f64) {
         #[allow(clippy::float_arithmetic)]
-        let error = (found as f64 - wanted).abs() / wanted;
-        assert!(error < tolerance, "{found} and {wanted}");
+        let error = (found as f64 - expected).abs() / expected;
+        assert!(error < tolerance, "{found} and {expected}");
     }
 
     #[test]
-    fn logarithms_and_powers_are_right_to_seven_digits() {
+    fn logarithms_and_powers_are_accurate_to_seven_digits() {
         #[allow(clippy::float_arithmetic)]
         for parts in [1_u32, 10, 999, 1_000, 367_879, 900_000] {
-            let wanted = (1e6 / f64::from(parts)).ln() * ONE as f64;
-            close_to(ln_of_inverse(parts), wanted, 1e-7);
+            let expected = (1e6 / f64::from(parts)).ln() * ONE as f64;
+            assert_close(ln_of_inverse(parts), expected, 1e-7);
         }
         assert_eq!(ln_of_inverse(0), ln_of_inverse(1));
         assert_eq!(ln_of_inverse(MILLION), 0);
         #[allow(clippy::float_arithmetic)]
         for fraction in [0, 1, ONE / 7, ONE / 2, ONE - 1] {
-            let wanted = 2_f64.powf(-(fraction as f64) / ONE as f64) * ONE as f64;
-            close_to(power_of_half(fraction), wanted, 1e-7);
+            let expected = 2_f64.powf(-(fraction as f64) / ONE as f64) * ONE as f64;
+            assert_close(power_of_half(fraction), expected, 1e-7);
         }
     }
 
     /// Reference values: the required reserve in blocks, by fee.
     #[test]
-    fn required_reserve_is_that_of_the_literature() {
+    fn required_reserve_matches_published_values() {
         let block = 1_000_000;
         for (fee_bps, at_a_thousandth, at_a_millionth) in
             [(50, 690, 1_381), (100, 345, 690), (200, 172, 345), (500, 69, 138)]
@@ -163,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn ruin_of_the_required_reserve_is_what_it_was_required_for() {
+    fn required_reserve_yields_target_ruin_probability() {
         for per_million in [1_u32, 50, 1_000, 100_000] {
             let required = required_atomic(33_000_000, 10_000, per_million).unwrap();
             let ruin = ruin_per_million(required, 33_000_000, 10_000);
@@ -176,27 +177,31 @@ mod tests {
     }
 
     #[test]
-    fn incomes_that_differ_need_more_than_their_mean_says() {
+    fn income_variance_raises_required_reserve() {
         // One block in twenty pays three times as much.
         let mut incomes = vec![100; 19];
         incomes.push(300);
-        assert_eq!(swing(&incomes, 1), 128);
-        assert_eq!(swing(&incomes[..19], 77), 77);
+        assert_eq!(weighted_income(&incomes, 1), 128);
+        assert_eq!(weighted_income(&incomes[..19], 77), 77);
     }
 
     /// A 3% orphan rate consumes all of a 2% fee and most of a 5% fee.
     #[test]
-    fn blocks_that_pay_nothing_take_from_the_fee() {
-        let of = |dropped: usize, paid: u64| row::ReserveIncomes {
+    fn orphaned_blocks_reduce_margin() {
+        let incomes_with = |dropped: usize, paid: u64| row::ReserveIncomes {
             amounts_atomic: [vec![0; dropped], vec![paid; 100 - dropped]].concat(),
             expected_atomic: vec![1_000; 100],
         };
-        assert_eq!(margin_per_million(&of(0, 1_000), 200), 20_000);
-        assert_eq!(margin_per_million(&of(3, 1_000), 200), 0);
+        assert_eq!(margin_per_million(&incomes_with(0, 1_000), 200), 20_000);
+        assert_eq!(margin_per_million(&incomes_with(3, 1_000), 200), 0);
         // 1 - 0.95 / 0.97.
-        assert_eq!(margin_per_million(&of(3, 1_000), 500), 20_618);
-        assert_eq!(margin_per_million(&of(0, 1_100), 200), 20_000, "no more than the fee");
-        assert_eq!(margin_per_million(&of(100, 0), 200), 0);
+        assert_eq!(margin_per_million(&incomes_with(3, 1_000), 500), 20_618);
+        assert_eq!(
+            margin_per_million(&incomes_with(0, 1_100), 200),
+            20_000,
+            "no more than the fee"
+        );
+        assert_eq!(margin_per_million(&incomes_with(100, 0), 200), 0);
         let few = row::ReserveIncomes {
             amounts_atomic: vec![0; INCOMES_MIN - 1],
             expected_atomic: vec![1_000; INCOMES_MIN - 1],

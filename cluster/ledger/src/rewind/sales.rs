@@ -3,12 +3,12 @@
 use super::{Now, rewrite, rewrite_one};
 use crate::command::SaleState;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key;
 use crate::sales::PROVIDERS;
-use crate::stop::Stop;
 use crate::users::DELAY_MS;
 
-pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
     rewrite(ledger, key::sales_below(None), |sale| {
         // The real age of the idempotency key is unknown, so another attempt could pay twice.
         if sale.state() == SaleState::Sending && sale.first_attempt_ms > now.0 {

@@ -6,19 +6,19 @@ use raftpool_proto::ledger as row;
 
 use super::{Now, rewrite, rewrite_one};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::record::each_key;
 use crate::series::step::FINEST;
 use crate::series::{Step, merge};
 use crate::state::Direction;
-use crate::stop::Stop;
 
-pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
-    rewrite_one(books, key::totals(), |totals| {
+pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
+    rewrite_one(draft, key::totals(), |totals| {
         running(&mut totals.running, now);
         meter(&mut totals.meter, now);
     })?;
-    rewrite(books, key::miners_after(None), |miner| {
+    rewrite(draft, key::miners_after(None), |miner| {
         now.cap(&mut miner.first_share_ms);
         now.cap(&mut miner.last_share_ms);
         running(&mut miner.running, now);
@@ -29,15 +29,15 @@ pub(super) fn rewind(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
             miner.counted_day = 0;
         }
     })?;
-    rewrite(books, key::all_workers(), |worker| {
+    rewrite(draft, key::all_workers(), |worker| {
         now.cap(&mut worker.last_share_ms);
         running(&mut worker.running, now);
         meter(&mut worker.meter, now);
     })?;
-    rewrite(books, key::window_entries_from(0), |entry| {
+    rewrite(draft, key::window_entries_from(0), |entry| {
         now.cap(&mut entry.time_ms);
     })?;
-    spans(books, now)
+    spans(draft, now)
 }
 
 fn running(span: &mut Option<row::RunningSpan>, now: Now) {
@@ -54,20 +54,20 @@ fn meter(meter: &mut Option<row::Meter>, now: Now) {
 
 /// Merges future days into today, because the days must sum to the total work. Shorter future spans
 /// are dropped.
-fn spans(books: &mut Draft<'_>, now: Now) -> Result<(), Stop> {
+fn spans(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
     let mut future = Vec::new();
-    each_key(books.state(), key::spans(), Direction::Ascending, |key| {
-        let key = Key::<row::Span>::of(key.to_vec());
-        let place = key.place().filter(|(step, at)| *at > step.number_at(now.0));
-        future.extend(place.map(|(step, _)| (step, key)));
+    each_key(draft.state(), key::spans(), Direction::Ascending, |key| {
+        let key = Key::<row::Span>::from_bytes(key.to_vec());
+        let position = key.step_and_number().filter(|(step, at)| *at > step.number_at(now.0));
+        future.extend(position.map(|(step, _)| (step, key)));
         ControlFlow::Continue(())
     })?;
     for (step, key) in future {
         if step == Step::Day {
-            let span = books.get_or_default(&key)?;
-            books.change(key.with_number(now.day()), |today| Ok(merge(today, &span)?))?;
+            let span = draft.get_or_default(&key)?;
+            draft.change(key.with_number(now.day()), |today| Ok(merge(today, &span)?))?;
         }
-        books.delete(key);
+        draft.delete(key);
     }
     Ok(())
 }

@@ -9,21 +9,21 @@
 use raftpool_proto::ledger::{Consent, Pending, User};
 
 use super::settings::is_offered;
-use super::{Destination, Sale, known_provider, record_audit};
+use super::{Destination, Sale, check_provider, record_audit};
 use crate::check::{check_reason, invalid};
 use crate::command::{
     ConfirmDestination, SaleState, SecurityEvent, SetDestination, SignDestination,
 };
 use crate::draft::Draft;
-use crate::notices::outbox;
+use crate::error::CommandError;
+use crate::notifications::outbox;
 use crate::quota::{DAY_MS, DESTINATION_SIGNATURES, DESTINATIONS};
-use crate::stop::Stop;
 use crate::users::addresses::{check_followed, coin_of, owns};
 use crate::users::check::{check_bytes, check_id, require};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
 use crate::version::is_finalized;
-use crate::version::known::{ACCESS_VERSION, WALLET_VERSION};
+use crate::version::supported::{ACCESS_VERSION, WALLET_VERSION};
 use crate::{Outcome, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
@@ -48,24 +48,24 @@ pub(crate) fn set(
     user: &mut User,
     command: &SetDestination,
     session_id: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let miner = &command.miner;
     if !owns(user, miner) {
         return Err(UserRejection::NotOwned(miner.clone()).into());
     }
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     check_id("destination_id", command.destination_id)?;
     check_bytes("sealed", &command.sealed, SEALED_BYTES_MAX)?;
     let coin = coin_of(ledger, user, miner);
-    let terms = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
-    require(is_offered(&terms, provider), "provider", "is not offered by this pool")?;
+    let gateway_settings = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
+    require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
     let (user_id, needs_signature) = (user.id, is_finalized(ledger, ACCESS_VERSION)?);
     let is_same = |known: &Destination| known.id == command.destination_id;
-    let Some(place) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
+    let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
     };
-    let destination = place.insert(Destination {
+    let destination = entry.insert(Destination {
         id: command.destination_id,
         provider: command.provider,
         sealed: command.sealed.clone(),
@@ -79,23 +79,26 @@ pub(crate) fn set(
     }
     destination.set_consent(Consent::Awaited);
     DESTINATIONS.take(ledger, &user_id.to_be_bytes())?;
-    outbox::check_room(ledger)?;
+    outbox::check_capacity(ledger)?;
     report(ledger, user, SecurityEvent::DestinationAwaited, miner, None)
 }
 
-pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<Outcome, Stop> {
+pub(crate) fn sign(
+    ledger: &mut Draft<'_>,
+    command: &SignDestination,
+) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
     let (mut user, destination) = current(ledger, miner, command.destination_id)?;
     store::check_active(&user)?;
     match owners::use_challenge(ledger, miner, &command.challenge) {
         // Also covers a retry after a lost response.
-        Ok(()) | Err(Stop::Refused(_)) if destination.consent() == Consent::Signed => {
+        Ok(()) | Err(CommandError::Rejected(_)) if destination.consent() == Consent::Signed => {
             return Ok(Outcome::Done);
         }
         used => used?,
     }
     DESTINATION_SIGNATURES.take(ledger, &user.id.to_be_bytes())?;
-    outbox::check_room(ledger)?;
+    outbox::check_capacity(ledger)?;
     if let Some(Some(stored)) = slot(&mut user, miner) {
         stored.set_consent(Consent::Signed);
     }
@@ -110,7 +113,7 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<
 ///
 /// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
 /// mistake. The caller saves the user.
-pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(());
     }
@@ -132,7 +135,7 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
 }
 
 /// Removes the destination of an address, whichever account owns it.
-pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), Stop> {
+pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
     let Some(mut user) = ledger.view().owning_user(miner)? else {
         return Ok(());
     };
@@ -141,7 +144,11 @@ pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(),
 }
 
 /// Removes an address's destination. The caller saves the user.
-pub(crate) fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+pub(crate) fn remove(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     check_followed(user, miner)?;
     match slot(user, miner).and_then(Option::take) {
         Some(_) => report(ledger, user, SecurityEvent::DestinationRemoved, miner, None),
@@ -155,14 +162,19 @@ pub(super) fn report(
     event: SecurityEvent,
     miner: &str,
     effective_at_ms: Option<u64>,
-) -> Result<(), Stop> {
-    let fact = policy::fact_of(event, coin_of(ledger, user, miner), miner, effective_at_ms);
-    policy::report(ledger, user, fact)
+) -> Result<(), CommandError> {
+    let payload = policy::address_security_payload(
+        event,
+        coin_of(ledger, user, miner),
+        miner,
+        effective_at_ms,
+    );
+    policy::report(ledger, user, payload)
 }
 
 /// Returns an address's destination and its account, if the destination is still the one that the
 /// proposer saw.
-fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), Stop> {
+fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), CommandError> {
     let found = ledger.view().destination(miner)?;
     let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
         let problem = "is not the address's current destination: check it again";
@@ -176,7 +188,7 @@ fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destinatio
 pub(crate) fn confirm(
     ledger: &mut Draft<'_>,
     command: &ConfirmDestination,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
     check_reason(&command.reason)?;
     let (mut user, destination) = current(ledger, miner, command.destination_id)?;
@@ -198,11 +210,11 @@ pub(crate) fn confirm(
 }
 
 /// Updates the destination of a sale that was just closed, if the address still has it.
-pub(super) fn note_result(
+pub(super) fn record_sale_result(
     ledger: &mut Draft<'_>,
     sale: &Sale,
     is_at_fault: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let Some(mut user) = ledger.view().user(sale.user_id)? else {
         return Ok(());
     };
@@ -227,8 +239,11 @@ pub(super) fn note_result(
 ///
 /// Destinations that were pending at backup time are removed. All others restart their waiting
 /// period so that their owners can check them.
-pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Result<(), Stop> {
-    let waits_again = is_finalized(ledger, WALLET_VERSION)?;
+pub(super) fn review_restored(
+    ledger: &mut Draft<'_>,
+    kept_until_ms: u64,
+) -> Result<(), CommandError> {
+    let restarts_wait = is_finalized(ledger, WALLET_VERSION)?;
     let addresses = ledger.view().addresses_with_destination()?;
     for miner in addresses {
         let Some((user_id, destination)) = ledger.view().destination(&miner)? else {
@@ -237,8 +252,8 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
         let mut user = store::find(ledger, user_id)?;
         if pending_until_ms(destination.pending, kept_until_ms).is_some() {
             remove(ledger, &mut user, &miner)?;
-        } else if waits_again {
-            wait_again(ledger, &mut user, &miner)?;
+        } else if restarts_wait {
+            restart_waiting_period(ledger, &mut user, &miner)?;
         } else {
             continue;
         }
@@ -249,7 +264,11 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
 
 /// Restarts the waiting period. It is tied to no session, so securing the account or changing its
 /// password cancels it.
-fn wait_again(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+fn restart_waiting_period(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
     if let Some(Some(destination)) = slot(user, miner) {
         destination.pending = Some(Pending { until_ms, session_id: 0 });

@@ -21,7 +21,7 @@ pub fn fiat_value(minor: u64, currency: &str) -> String {
 }
 
 /// Formats an amount with its currency, such as "12.34 USD".
-pub fn fiat_text(minor: u64, currency: &str) -> String {
+pub fn format_fiat(minor: u64, currency: &str) -> String {
     format!("{} {currency}", fiat_value(minor, currency))
 }
 
@@ -44,8 +44,8 @@ mod tests {
 
     #[test]
     fn amounts_are_written_and_parsed_exactly() {
-        assert_eq!(fiat_text(1_205, "USD"), "12.05 USD");
-        assert_eq!(fiat_text(1_205, "JPY"), "1205 JPY");
+        assert_eq!(format_fiat(1_205, "USD"), "12.05 USD");
+        assert_eq!(format_fiat(1_205, "JPY"), "1205 JPY");
         for (text, currency, minor) in [
             (" 12.5 ", "USD", Some(1_250)),
             ("12", "EUR", Some(1_200)),

@@ -1,14 +1,14 @@
 //! Pausing a payment provider and recording reconciliations with it.
 
 use super::settings::is_offered;
-use super::{Gateway, PROVIDERS, known_provider, provider_title, record_audit};
+use super::{Gateway, PROVIDERS, check_provider, provider_title, record_audit};
 use crate::check::{REASON_BYTES_MAX, check_reason, invalid};
 use crate::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliation};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::pause_for;
 use crate::quota::DAY_MS;
-use crate::stop::Stop;
-use crate::text::shown;
+use crate::text::sanitize;
 use crate::users::check::require;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Outcome, key};
@@ -16,20 +16,25 @@ use crate::{ACCESS_VERSION, Outcome, key};
 /// Maximum number of differences in one reconciliation report.
 pub const DIFFERENCES_MAX: usize = 32;
 /// How far back to search for lost sales if there is no restore to bound the period.
-const LOST_MS: u64 = 30 * DAY_MS;
+const DEFAULT_LOOKBACK_MS: u64 = 30 * DAY_MS;
 
 /// Pauses or resumes a provider.
 ///
 /// All coins share one provider account, so a pause applies to every coin that sells through it.
 /// Coins are resumed individually, because each may have been paused for a different reason.
-pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+pub(crate) fn pause(
+    ledger: &mut Draft<'_>,
+    command: &PauseGateway,
+) -> Result<Outcome, CommandError> {
     pause_in_coin(ledger, command)?;
     if command.paused && !command.until_reconciled && is_finalized(ledger, ACCESS_VERSION)? {
         let provider = command.provider();
         ledger.in_each_coin(|coin| {
             let open = coin.view().open_sales()?;
-            let terms = coin.view().gateway_settings()?;
-            if is_offered(&terms, provider) || open.iter().any(|it| it.provider() == provider) {
+            let gateway_settings = coin.view().gateway_settings()?;
+            if is_offered(&gateway_settings, provider)
+                || open.iter().any(|it| it.provider() == provider)
+            {
                 pause_in_coin(coin, command)?;
             }
             Ok(())
@@ -38,13 +43,13 @@ pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Ou
     Ok(Outcome::Done)
 }
 
-fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
     if command.paused && command.until_reconciled && !gateway.must_reconcile {
-        let kept_until_ms = ledger.view().beginning()?.map(|it| it.kept_until_ms);
-        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(LOST_MS));
+        let kept_until_ms = ledger.view().last_restore()?.map(|it| it.kept_until_ms);
+        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
         require_reconciliation(ledger, provider, since_ms, &command.reason)?;
     } else if command.paused == gateway.is_paused {
         return Ok(Outcome::Done);
@@ -77,7 +82,7 @@ pub(super) fn require_reconciliation(
     provider: Provider,
     since_ms: u64,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let mut gateway = ledger.view().gateway(provider)?;
     gateway.lost_since_ms = match gateway.must_reconcile {
         true => gateway.lost_since_ms.min(since_ms),
@@ -94,7 +99,7 @@ pub(super) fn require_reconciliation(
     Ok(())
 }
 
-pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Stop> {
+pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), CommandError> {
     for provider in PROVIDERS {
         if ledger.view().gateway(provider)?.holds_payouts {
             let problem = format!(
@@ -111,15 +116,15 @@ pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Stop> {
 pub(crate) fn reconcile(
     ledger: &mut Draft<'_>,
     command: &ReconcileGateway,
-) -> Result<Outcome, Stop> {
-    let provider = known_provider(command.provider)?;
+) -> Result<Outcome, CommandError> {
+    let provider = check_provider(command.provider)?;
     let (now_ms, title) = (ledger.time_ms, provider_title(provider));
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
     require(is_past, "until_ms", "must be between since_ms and the present")?;
     // Sanitize and truncate the lines instead of rejecting them, so that bad text cannot prevent
     // the pause.
     let line = |text: &String| {
-        let text = shown(text);
+        let text = sanitize(text);
         text[..text.floor_char_boundary(REASON_BYTES_MAX)].to_owned()
     };
     let differences = Vec::from_iter(command.differences.iter().take(DIFFERENCES_MAX).map(line));
@@ -146,9 +151,9 @@ pub(crate) fn reconcile(
 pub(crate) fn waive(
     ledger: &mut Draft<'_>,
     command: &WaiveReconciliation,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
     let title = provider_title(provider);
     // Only differences that were reported since the restore can be accepted.

@@ -44,9 +44,9 @@ pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
 }
 
 /// Extracts the address tag and the amount from a key.
-fn parts(key: &str) -> Option<(&str, u64)> {
-    let parts = Vec::from_iter(key.split('-'));
-    let ["rp", _, address, amount, unique] = parts[..] else {
+fn parse_key(key: &str) -> Option<(&str, u64)> {
+    let parse_key = Vec::from_iter(key.split('-'));
+    let ["rp", _, address, amount, unique] = parse_key[..] else {
         return None;
     };
     let is_hex = |part: &str| part.bytes().all(|it| it.is_ascii_hexdigit());
@@ -57,7 +57,7 @@ fn parts(key: &str) -> Option<(&str, u64)> {
 
 /// Returns the amount encoded in a key, if the key belongs to this pool and address.
 pub(super) fn amount_of(key: &str, prefix: &str, miner: &str) -> Option<u64> {
-    let (address, amount_atomic) = parts(key)?;
+    let (address, amount_atomic) = parse_key(key)?;
     let is_ours = key.starts_with(prefix);
     (is_ours && address == address_tag(miner.as_bytes())).then_some(amount_atomic)
 }
@@ -78,7 +78,7 @@ impl LedgerView<'_> {
     /// Returns the address that an idempotency key refers to, if it is known. Scans the keys of all
     /// miners.
     pub fn miner_of_key(&self, sale_key: &str) -> Result<Option<String>> {
-        let Some((tag, _)) = parts(sale_key) else {
+        let Some((tag, _)) = parse_key(sale_key) else {
             return Ok(None);
         };
         let (mut found, miners) = (None, key::miners_after(None));

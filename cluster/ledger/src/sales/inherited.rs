@@ -8,16 +8,16 @@ use raftpool_proto::ledger::{Consent, DestinationReview, User};
 use super::destination::{report, slot};
 use crate::command::{SecurityEvent, UserState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key;
 use crate::record::{damaged, text};
-use crate::stop::Stop;
 use crate::users::{pending_until_ms, store};
 
 /// The maximum number of destinations that one command reviews.
-pub const REVIEWED_MAX: usize = 32;
+pub const REVIEW_BATCH_MAX: usize = 32;
 
 /// Starts the review, unless there is nothing to review.
-pub(crate) fn start(ledger: &mut Draft<'_>) -> Result<(), Stop> {
+pub(crate) fn start(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let review = DestinationReview::default();
     if !next(ledger, &review)?.is_empty() {
         ledger.put(key::destination_review(), &review);
@@ -26,7 +26,7 @@ pub(crate) fn start(ledger: &mut Draft<'_>) -> Result<(), Stop> {
 }
 
 /// Continues the review, if one is in progress.
-pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), Stop> {
+pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let Some(review) = ledger.get(&key::destination_review())? else {
         return Ok(());
     };
@@ -38,7 +38,7 @@ pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), Stop> {
             report(ledger, &user, event, &position.miner, None)?;
         }
     }
-    match found.get(REVIEWED_MAX - 1) {
+    match found.get(REVIEW_BATCH_MAX - 1) {
         Some((last, _)) => ledger.put(key::destination_review(), last),
         None => ledger.delete(key::destination_review()),
     }
@@ -49,9 +49,9 @@ pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), Stop> {
 fn next(
     ledger: &Draft<'_>,
     after: &DestinationReview,
-) -> Result<Vec<(DestinationReview, u64)>, Stop> {
+) -> Result<Vec<(DestinationReview, u64)>, CommandError> {
     let range = key::destination_users_after(after.coin, &after.miner);
-    Ok(ledger.view().page(range, REVIEWED_MAX, |found, owner| {
+    Ok(ledger.view().page(range, REVIEW_BATCH_MAX, |found, owner| {
         let coin = key::number_after_kind(found).ok_or_else(|| damaged("destination index"))?;
         let miner = text(key::text_after_number(found))?;
         Ok((DestinationReview { coin, miner }, owner.number))

@@ -1,19 +1,19 @@
 //! Sale lifecycle after reservation: attempts, provider results and operator decisions.
 
 use super::settings::is_offered;
-use super::transition::{enter, find, save, set_reason};
+use super::transition::{enter_state, find, save, set_reason};
 use super::{Sale, awaits_approval, describe, record_audit, refund, state_name};
 use crate::check::{check_reason, invalid};
 use crate::command::{AttemptSale, NoteSale, Provider, ResolveSale, SaleResult, SaleState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::check_term;
 use crate::quota::{DAY_MS, HOUR_MS};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::users::check::require;
 use crate::version::is_finalized;
-use crate::version::known::ACCESS_VERSION;
+use crate::version::supported::ACCESS_VERSION;
 use crate::{Outcome, Rejection, key};
 
 const PROVIDER_ID_BYTES_MAX: usize = 255;
@@ -53,7 +53,9 @@ impl LedgerView<'_> {
         };
         let age_ms = now_ms.saturating_sub(sale.first_attempt_ms);
         Ok(match sale.state() {
-            SaleState::Reserved => self.obstacle(sale, now_ms)?.map_or(attempt, SaleStep::Cancel),
+            SaleState::Reserved => {
+                self.cancel_reason(sale, now_ms)?.map_or(attempt, SaleStep::Cancel)
+            }
             SaleState::Sending if age_ms >= retry_window_ms(sale.provider()) => SaleStep::GiveUp,
             SaleState::Sending => attempt,
             SaleState::Sent => SaleStep::Poll,
@@ -62,15 +64,15 @@ impl LedgerView<'_> {
     }
 
     /// Returns the reason, if any, why a reserved sale must not be sent.
-    fn obstacle(&self, sale: &Sale, now_ms: u64) -> ViewResult<Option<&'static str>> {
-        let present = self.destination(&sale.miner)?;
-        let is_unsigned = present.iter().any(|it| super::awaits_signature(&it.1));
-        let present = present.map(|(user_id, destination)| (user_id, destination.id));
+    fn cancel_reason(&self, sale: &Sale, now_ms: u64) -> ViewResult<Option<&'static str>> {
+        let current = self.destination(&sale.miner)?;
+        let is_unsigned = current.iter().any(|it| super::awaits_signature(&it.1));
+        let current = current.map(|(user_id, destination)| (user_id, destination.id));
         Ok(if now_ms >= sale.expires_at_ms {
             Some("it was not sent within 24 hours")
         } else if self.load(key::hold(&sale.miner))?.is_some() {
             Some("the address is on hold")
-        } else if present != Some((sale.user_id, sale.destination_id)) {
+        } else if current != Some((sale.user_id, sale.destination_id)) {
             Some("the destination was changed or removed")
         } else if is_unsigned {
             Some("the destination awaits the wallet's signature")
@@ -82,7 +84,10 @@ impl LedgerView<'_> {
     }
 }
 
-pub(crate) fn attempt(ledger: &mut Draft<'_>, command: &AttemptSale) -> Result<Outcome, Stop> {
+pub(crate) fn attempt(
+    ledger: &mut Draft<'_>,
+    command: &AttemptSale,
+) -> Result<Outcome, CommandError> {
     check_term(ledger, command.term)?;
     let mut sale = find(ledger, command.sale_id)?;
     let is_sending = sale.state() == SaleState::Sending;
@@ -99,7 +104,7 @@ pub(crate) fn attempt(ledger: &mut Draft<'_>, command: &AttemptSale) -> Result<O
         save(ledger, &sale)?;
     } else {
         sale.first_attempt_ms = ledger.time_ms;
-        enter(ledger, &mut sale, SaleState::Sending, "", false)?;
+        enter_state(ledger, &mut sale, SaleState::Sending, "", false)?;
     }
     Ok(Outcome::Done)
 }
@@ -111,7 +116,10 @@ pub(crate) fn needs_version_12(command: &NoteSale) -> bool {
         || command.attempt_without_effect > 0
 }
 
-pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome, Stop> {
+pub(crate) fn record_result(
+    ledger: &mut Draft<'_>,
+    command: &NoteSale,
+) -> Result<Outcome, CommandError> {
     use {SaleResult as R, SaleState as S};
     check_term(ledger, command.term)?;
     let mut sale = find(ledger, command.sale_id)?;
@@ -119,15 +127,15 @@ pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome
     // An earlier attempt that got no response may still have been executed.
     let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
         && sale.attempt_term == command.term;
-    let is_current = is_finalized(ledger, ACCESS_VERSION)?;
-    let has_come_back = matches!(
+    let is_v12 = is_finalized(ledger, ACCESS_VERSION)?;
+    let is_refunded = matches!(
         (from, result),
         (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed)
     );
     let to = match (from, result) {
-        _ if has_come_back && is_current => S::Paid,
-        _ if has_come_back => S::Reversed,
-        (S::Sending, R::Retrying) if is_current => S::Sending,
+        _ if is_refunded && is_v12 => S::Paid,
+        _ if is_refunded => S::Reversed,
+        (S::Sending, R::Retrying) if is_v12 => S::Sending,
         (S::Reserved | S::Returned, R::Cancelled) => S::Returned,
         (S::Sending, R::Declined) if is_only_attempt => S::Returned,
         (S::Sending, R::Declined) | (S::Sending | S::Sent | S::Unknown, R::Unknown) => S::Unknown,
@@ -136,32 +144,35 @@ pub(crate) fn note(ledger: &mut Draft<'_>, command: &NoteSale) -> Result<Outcome
         (S::Sending | S::Sent, R::Failed) => S::Returned,
         (S::Returned | S::Unknown, R::Declined)
         | (S::Returned | S::Reversed, R::Failed | R::Reversed) => from,
-        _ => return Err(in_state("result", &sale).into()),
+        _ => return Err(wrong_state("result", &sale).into()),
     };
-    learn(&mut sale, &command.provider_id, command.provider_fee_minor)?;
+    record_provider_info(&mut sale, &command.provider_id, command.provider_fee_minor)?;
     let cites_payment = matches!(result, R::Sent | R::Paid | R::Failed | R::Reversed);
     let is_identified = !cites_payment || !sale.provider_id.is_empty();
     require(is_identified, "provider_id", "must not be empty")?;
-    if has_come_back && is_current {
+    if is_refunded && is_v12 {
         refund::report(ledger, &mut sale, command.refunded_minor);
     }
     if result == R::Retrying && is_only_attempt && command.attempt_without_effect == sale.attempts {
         sale.attempts_without_effect = sale.attempts;
     }
     if from == to {
-        if is_current && matches!(to, S::Sending | S::Sent) {
+        if is_v12 && matches!(to, S::Sending | S::Sent) {
             set_reason(&mut sale, &command.reason);
         }
         save(ledger, &sale)?;
     } else {
         let is_at_fault = command.is_destination_at_fault;
-        enter(ledger, &mut sale, to, &command.reason, is_at_fault)?;
+        enter_state(ledger, &mut sale, to, &command.reason, is_at_fault)?;
     }
     Ok(Outcome::Done)
 }
 
 /// Applies an operator's decision on a sale. Guarantee P12: the opposite decision can undo it.
-pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<Outcome, Stop> {
+pub(crate) fn resolve(
+    ledger: &mut Draft<'_>,
+    command: &ResolveSale,
+) -> Result<Outcome, CommandError> {
     use SaleState as S;
     check_reason(&command.reason)?;
     let mut sale = find(ledger, command.sale_id)?;
@@ -182,15 +193,15 @@ pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<O
         return Ok(Outcome::Done);
     }
     if sale.state() != from {
-        return Err(in_state("from", &sale).into());
+        return Err(wrong_state("from", &sale).into());
     }
     if !command.provider_id.is_empty() {
         // An operator may correct the provider ID.
         sale.provider_id.clear();
     }
-    learn(&mut sale, &command.provider_id, 0)?;
+    record_provider_info(&mut sale, &command.provider_id, 0)?;
     refund::discard(ledger, &mut sale)?;
-    enter(ledger, &mut sale, to, &command.reason, false)?;
+    enter_state(ledger, &mut sale, to, &command.reason, false)?;
     let summary = format!("{} changed from {before} to {after}", describe(&sale));
     record_audit(ledger, "resolve_sale", summary, &command.reason)?;
     Ok(Outcome::Done)
@@ -198,7 +209,11 @@ pub(crate) fn resolve(ledger: &mut Draft<'_>, command: &ResolveSale) -> Result<O
 
 /// Records the provider's payment ID and fee. A different ID is rejected, because it would indicate
 /// a second payment.
-pub(super) fn learn(sale: &mut Sale, provider_id: &str, fee_minor: u64) -> Result<(), Rejection> {
+pub(super) fn record_provider_info(
+    sale: &mut Sale,
+    provider_id: &str,
+    fee_minor: u64,
+) -> Result<(), Rejection> {
     require(
         provider_id.len() <= PROVIDER_ID_BYTES_MAX && is_plain(provider_id),
         "provider_id",
@@ -215,7 +230,7 @@ pub(super) fn learn(sale: &mut Sale, provider_id: &str, fee_minor: u64) -> Resul
     Ok(())
 }
 
-fn in_state(field: &'static str, sale: &Sale) -> Rejection {
+fn wrong_state(field: &'static str, sale: &Sale) -> Rejection {
     let state = state_name(sale.state());
     invalid(field, format!("sale {} is {state}", sale.id))
 }

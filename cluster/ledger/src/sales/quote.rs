@@ -30,7 +30,7 @@ pub struct Quote {
 
 /// The reason why no sale can be reserved for an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum NoSale {
+pub enum SaleBlocker {
     /// The address is paid on chain.
     #[error("the address has no payment destination")]
     NoDestination,
@@ -66,7 +66,7 @@ pub enum NoSale {
     BelowMinimum,
 }
 
-impl NoSale {
+impl SaleBlocker {
     /// Returns the identifier used in the API.
     pub fn name(self) -> &'static str {
         match self {
@@ -91,7 +91,7 @@ struct Market {
     terms: GatewaySettings,
     one_atomic: u64,
     price_nano: Option<u64>,
-    left_today_minor: u64,
+    daily_remaining_minor: u64,
     /// Whether too many sales are open, or worse terms do not apply yet.
     is_waiting: bool,
     /// Addresses with a payment that is not final.
@@ -104,19 +104,19 @@ impl Market {
     /// The price after the spread is rounded down to a billionth, and the balance's value down to a
     /// minor unit. Only the coins needed for that value are sold, rounded up to an atomic unit, so
     /// any fraction of a minor unit stays in the balance.
-    fn quote(&self, balance_atomic: u64, max_minor: u64) -> Result<Quote, NoSale> {
+    fn quote(&self, balance_atomic: u64, max_minor: u64) -> Result<Quote, SaleBlocker> {
         let terms = &self.terms;
-        let price_nano = self.price_nano.ok_or(NoSale::NoPrice)?;
-        if self.left_today_minor < terms.min_minor {
-            return Err(NoSale::DailyLimit);
+        let price_nano = self.price_nano.ok_or(SaleBlocker::NoPrice)?;
+        if self.daily_remaining_minor < terms.min_minor {
+            return Err(SaleBlocker::DailyLimit);
         }
         let (rate, scale) = self.minor_per_atomic(price_nano);
         let value = u128::from(balance_atomic) * rate / scale;
-        let limit_minor = max_minor.min(self.left_today_minor);
+        let limit_minor = max_minor.min(self.daily_remaining_minor);
         let gross_minor = u64::try_from(value).unwrap_or(u64::MAX).min(limit_minor);
         let fee_minor = fee_minor(terms, gross_minor);
         if gross_minor < terms.min_minor || gross_minor <= fee_minor {
-            return Err(NoSale::BelowMinimum);
+            return Err(SaleBlocker::BelowMinimum);
         }
         let amount = (u128::from(gross_minor) * scale).div_ceil(rate);
         Ok(Quote {
@@ -146,10 +146,10 @@ impl Market {
 /// Quote queries.
 impl LedgerView<'_> {
     /// Returns the quote that a `ReserveSale` for the address would use at `now_ms`.
-    pub fn sale_quote(&self, miner: &str, now_ms: u64) -> ViewResult<Result<Quote, NoSale>> {
+    pub fn sale_quote(&self, miner: &str, now_ms: u64) -> ViewResult<Result<Quote, SaleBlocker>> {
         match self.destination(miner)? {
             Some((_, destination)) => self.quote_in(&self.market(now_ms)?, miner, &destination),
-            None => Ok(Err(NoSale::NoDestination)),
+            None => Ok(Err(SaleBlocker::NoDestination)),
         }
     }
 
@@ -185,23 +185,23 @@ impl LedgerView<'_> {
         market: &Market,
         miner: &str,
         destination: &Destination,
-    ) -> ViewResult<Result<Quote, NoSale>> {
+    ) -> ViewResult<Result<Quote, SaleBlocker>> {
         let (terms, now_ms, provider) = (&market.terms, market.now_ms, destination.provider());
-        let obstacles = [
-            (!is_offered(terms, provider), NoSale::NotOffered),
-            (pending_until_ms(destination.pending, now_ms).is_some(), NoSale::Pending),
-            (awaits_signature(destination), NoSale::Unsigned),
-            (self.are_sales_paused(provider)?, NoSale::Paused),
-            (self.load(key::hold(miner))?.is_some(), NoSale::Held),
-            (market.unsettled.contains(miner), NoSale::Open),
-            (market.is_waiting || now_ms < destination.next_sale_ms, NoSale::Waiting),
+        let blockers = [
+            (!is_offered(terms, provider), SaleBlocker::NotOffered),
+            (pending_until_ms(destination.pending, now_ms).is_some(), SaleBlocker::Pending),
+            (awaits_signature(destination), SaleBlocker::Unsigned),
+            (self.are_sales_paused(provider)?, SaleBlocker::Paused),
+            (self.load(key::hold(miner))?.is_some(), SaleBlocker::Held),
+            (market.unsettled.contains(miner), SaleBlocker::Open),
+            (market.is_waiting || now_ms < destination.next_sale_ms, SaleBlocker::Waiting),
         ];
-        if let Some((_, why)) = obstacles.into_iter().find(|it| it.0) {
-            return Ok(Err(why));
+        if let Some((_, blocker)) = blockers.into_iter().find(|it| it.0) {
+            return Ok(Err(blocker));
         }
         let record = self.load(key::miner(miner))?.unwrap_or_default();
         if record.balance_atomic < record.payable_from_atomic {
-            return Ok(Err(NoSale::BelowMinimum));
+            return Ok(Err(SaleBlocker::BelowMinimum));
         }
         let max_minor = match destination.has_been_paid {
             true => terms.max_minor,
@@ -215,7 +215,7 @@ impl LedgerView<'_> {
         let (terms, open) = (self.gateway_settings()?, self.open_sales()?);
         let price = self.current_price(now_ms)?;
         let price = price.filter(|it| it.currency == terms.currency);
-        let taken_minor = self.sales_taken_minor(now_ms)?;
+        let taken_minor = self.daily_sales_minor(now_ms)?;
         let is_waiting =
             open.len() >= OPEN_SALES_MAX || now_ms < self.sales_head()?.terms_apply_from_ms;
         let mut unsettled = self.payees_of_executable_payouts()?;
@@ -224,7 +224,7 @@ impl LedgerView<'_> {
             now_ms,
             one_atomic: self.currency()?.one_atomic(),
             price_nano: price.map(|it| it.price_nano),
-            left_today_minor: terms.daily_limit_minor.saturating_sub(taken_minor),
+            daily_remaining_minor: terms.daily_limit_minor.saturating_sub(taken_minor),
             is_waiting,
             unsettled,
             terms,

@@ -7,17 +7,17 @@
 use raftpool_proto::ledger::{Reference, Refund};
 
 use super::transition::{find, notify, save};
-use super::{Sale, describe, fiat_decimals, fiat_text, record_audit};
+use super::{Sale, describe, fiat_decimals, format_fiat, record_audit};
 use crate::accounts::funds::move_funds;
 use crate::check::{check_reason, invalid};
 use crate::command::{Account, MoveFunds, NoticeKind, Settings, SettleRefund};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::fee_budget::SOURCES;
 use crate::payouts::recovery;
 use crate::price::NANO;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::{Outcome, key};
 
@@ -68,7 +68,7 @@ pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) 
 }
 
 /// Drops the unsettled refund of a sale that an operator reverts. The caller saves the sale.
-pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), Stop> {
+pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), CommandError> {
     require(
         sale.refunds.iter().all(|it| it.settled_at_ms == 0),
         "from",
@@ -84,13 +84,13 @@ pub(crate) fn settle(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     command: &SettleRefund,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let mut sale = find(ledger, command.sale_id)?;
     let Some(mut refund) = sale.refunds.pop() else {
         return Err(invalid("sale_id", "the sale has no refund").into());
     };
-    let amount = fiat_text(refund.amount_minor, &sale.currency);
+    let amount = format_fiat(refund.amount_minor, &sale.currency);
     if refund.amount_minor != command.amount_minor {
         let problem = format!("the sale's latest refund is {amount}");
         return Err(invalid("amount_minor", problem).into());
@@ -118,7 +118,7 @@ fn credit(
     settings: &Settings,
     sale: &Sale,
     command: &SettleRefund,
-) -> Result<u64, Stop> {
+) -> Result<u64, CommandError> {
     let source = command.source();
     require(
         matches!(source, Account::Bought | Account::Reserve) || SOURCES.contains(&source),
@@ -152,7 +152,7 @@ fn credit(
 
 /// Converts a refund to coins at the current price, capped at the coins originally sold for that
 /// amount. Both are rounded down, so the pool keeps the remainder.
-fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, Stop> {
+fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, CommandError> {
     let price = ledger.view().current_price(ledger.time_ms)?;
     let price = price.filter(|it| it.currency == sale.currency && it.price_nano > 0);
     let Some(price) = price else {

@@ -7,15 +7,15 @@
 
 use super::gateway::require_reconciliation;
 use super::idempotency::amount_of;
-use super::progress::learn;
+use super::progress::record_provider_info;
 use super::settings::is_offered;
-use super::transition::{enter, register, save};
-use super::{PROVIDERS, Sale, describe, destination, known_provider, record_audit, state_name};
+use super::transition::{enter_state, register, save};
+use super::{PROVIDERS, Sale, check_provider, describe, destination, record_audit, state_name};
 use crate::check::{check_address, check_reason, invalid};
 use crate::command::{RecordSale, SaleState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::price::is_currency;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::{Outcome, key};
 
@@ -24,10 +24,16 @@ const OPEN_WITH_RECORDED_MAX: usize = 4_096;
 
 /// Prepares a restored ledger's sales for reconciliation. Does nothing for a coin that never had a
 /// gateway.
-pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) -> Result<(), Stop> {
-    let (terms, open) = (ledger.view().gateway_settings()?, ledger.view().open_sales()?);
+pub(crate) fn begin(
+    ledger: &mut Draft<'_>,
+    kept_until_ms: u64,
+    reason: &str,
+) -> Result<(), CommandError> {
+    let (gateway_settings, open) = (ledger.view().gateway_settings()?, ledger.view().open_sales()?);
     for provider in PROVIDERS {
-        if is_offered(&terms, provider) || ledger.get(&key::gateway_of(provider))?.is_some() {
+        if is_offered(&gateway_settings, provider)
+            || ledger.get(&key::gateway_of(provider))?.is_some()
+        {
             let own = open.iter().filter(|sale| sale.provider() == provider);
             let since_ms = own.map(|it| it.reserved_at_ms).fold(kept_until_ms, u64::min);
             require_reconciliation(ledger, provider, since_ms, reason)?;
@@ -37,7 +43,7 @@ pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) ->
         sale.is_restored = true;
         if matches!(sale.state(), SaleState::Reserved | SaleState::Sending) {
             let reason = "it was open when the ledger was restored";
-            enter(ledger, &mut sale, SaleState::Unknown, reason, false)?;
+            enter_state(ledger, &mut sale, SaleState::Unknown, reason, false)?;
         } else {
             save(ledger, &sale)?;
         }
@@ -45,7 +51,10 @@ pub(crate) fn begin(ledger: &mut Draft<'_>, kept_until_ms: u64, reason: &str) ->
     destination::review_restored(ledger, kept_until_ms)
 }
 
-pub(crate) fn record(ledger: &mut Draft<'_>, command: &RecordSale) -> Result<Outcome, Stop> {
+pub(crate) fn record(
+    ledger: &mut Draft<'_>,
+    command: &RecordSale,
+) -> Result<Outcome, CommandError> {
     check(ledger, command)?;
     let prefix = ledger.view().sale_key_prefix()?;
     let Some(amount_atomic) = amount_of(&command.key, &prefix, &command.miner) else {
@@ -62,23 +71,23 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &RecordSale) -> Result<Out
         "key",
         "belongs to a sale with another provider or amount",
     )?;
-    learn(&mut sale, &command.provider_id, command.provider_fee_minor)?;
+    record_provider_info(&mut sale, &command.provider_id, command.provider_fee_minor)?;
     let is_undecided = matches!(sale.state(), SaleState::Unspecified | SaleState::Unknown);
     if !is_undecided || !sale.is_restored {
         return Ok(Outcome::Done);
     }
-    enter(ledger, &mut sale, command.state(), &command.reason, false)?;
+    enter_state(ledger, &mut sale, command.state(), &command.reason, false)?;
     let state = state_name(command.state());
     let summary = format!("{} recorded as {state}", describe(&sale));
     record_audit(ledger, "record_sale", summary, &command.reason)?;
     Ok(Outcome::Done)
 }
 
-fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), Stop> {
+fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), CommandError> {
     use SaleState::{Paid, Returned, Sent};
     check_reason(&command.reason)?;
     check_address(ledger, "miner", &command.miner)?;
-    let gateway = ledger.view().gateway(known_provider(command.provider)?)?;
+    let gateway = ledger.view().gateway(check_provider(command.provider)?)?;
     let open = ledger.view().sales_head()?.open_ids.len();
     for (is_valid, field, problem) in [
         (gateway.is_paused, "provider", "must be paused first"),
@@ -107,7 +116,7 @@ fn lost_sale(
     ledger: &mut Draft<'_>,
     command: &RecordSale,
     amount_atomic: u64,
-) -> Result<Sale, Stop> {
+) -> Result<Sale, CommandError> {
     let view = ledger.view();
     let seller = view.destination(&command.miner)?;
     let seller = seller.filter(|it| it.1.provider == command.provider);

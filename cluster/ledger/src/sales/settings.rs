@@ -1,12 +1,12 @@
 //! Validates the terms on which the pool buys coins, and handles changes that worsen them.
 
-use super::known_provider;
+use super::check_provider;
 use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
 use crate::command::{GatewaySettings, Provider, SecurityEvent, Settings};
 use crate::draft::Draft;
-use crate::notices::outbox::tell;
+use crate::error::CommandError;
+use crate::notifications::outbox::notify_user;
 use crate::price::is_currency;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::{DELAY_MS, policy, store};
 use crate::version::is_finalized;
@@ -34,8 +34,11 @@ pub fn highest_charge_bps(terms: &GatewaySettings) -> u64 {
 
 /// If the new terms are worse, notifies the owners of destinations and delays sales, giving them
 /// time to switch back to on-chain payouts. Must be called before the settings are replaced.
-pub(crate) fn announce(ledger: &mut Draft<'_>, wanted: &Settings) -> Result<(), Stop> {
-    let Some(after) = wanted.gateway.as_deref() else {
+pub(crate) fn announce_worse_terms(
+    ledger: &mut Draft<'_>,
+    proposed: &Settings,
+) -> Result<(), CommandError> {
+    let Some(after) = proposed.gateway.as_deref() else {
         return Ok(());
     };
     if !is_finalized(ledger, ACCESS_VERSION)?
@@ -52,8 +55,9 @@ pub(crate) fn announce(ledger: &mut Draft<'_>, wanted: &Settings) -> Result<(), 
         if let Some((user_id, _)) = ledger.view().destination(&miner)? {
             let holder = store::find(ledger, user_id)?;
             let event = SecurityEvent::SaleTermsChanged;
-            let fact = policy::fact_of(event, ledger.coin.id, &miner, Some(from_ms));
-            tell(ledger, &holder, fact)?;
+            let payload =
+                policy::address_security_payload(event, ledger.coin.id, &miner, Some(from_ms));
+            notify_user(ledger, &holder, payload)?;
         }
     }
     ledger.change(key::sales_head(), |head| {
@@ -80,17 +84,17 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
         return Ok(());
     };
     for (position, number) in terms.providers.iter().enumerate() {
-        known_provider(*number)?;
+        check_provider(*number)?;
         let is_new = !terms.providers[..position].contains(number);
         require(is_new, "gateway.providers", "must not repeat a provider")?;
     }
-    let is_off = terms.providers.is_empty();
+    let is_disabled = terms.providers.is_empty();
     require(
-        is_currency(&terms.currency) || is_off && terms.currency.is_empty(),
+        is_currency(&terms.currency) || is_disabled && terms.currency.is_empty(),
         "gateway.currency",
         "must be a three-letter code, such as USD",
     )?;
-    if is_off {
+    if is_disabled {
         return Ok(());
     }
     let at_most = "must be at most 2000 (20%)";
@@ -120,13 +124,13 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
 
 /// Returns whether a change allows more funds to leave without the two approvals that are currently
 /// required.
-pub(crate) fn weakens_two_approvals(present: &Settings, wanted: &Settings) -> bool {
-    if !present.payout_two_approvals {
+pub(crate) fn weakens_two_approvals(current: &Settings, proposed: &Settings) -> bool {
+    if !current.payout_two_approvals {
         return false;
     }
     let terms = |it: &Settings| it.gateway.as_deref().cloned().unwrap_or_default();
-    let (before, after) = (terms(present), terms(wanted));
-    !before.providers.is_empty() && !wanted.payout_two_approvals
+    let (before, after) = (terms(current), terms(proposed));
+    !before.providers.is_empty() && !proposed.payout_two_approvals
         || after.approval_above_minor > before.approval_above_minor
         || after.daily_limit_minor > before.daily_limit_minor
         || !after.currency.is_empty() && after.currency != before.currency

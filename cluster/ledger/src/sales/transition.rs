@@ -3,37 +3,37 @@
 
 use raftpool_proto::ledger::{EntryKind, Reference};
 
-use super::{Sale, destination, fiat_text, is_open};
-use crate::accounts::funds::room_atomic;
-use crate::arithmetic::{add, take};
+use super::{Sale, destination, format_fiat, is_open};
+use crate::accounts::funds::remaining_supply_atomic;
+use crate::arithmetic::{add, subtract};
 use crate::check::{REASON_BYTES_MAX, invalid};
 use crate::command::{Account, Fact, NoticeKind, SaleState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::day_of;
 use crate::journal::Subject;
 use crate::key;
-use crate::notices::events::about;
-use crate::notices::outbox::tell;
+use crate::notifications::events::address_event;
+use crate::notifications::outbox::notify_user;
 use crate::payouts::fee_budget::SOURCES;
 use crate::payouts::recovery;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::users::store::{recount_sealed, sealing_key};
 use crate::version::is_finalized;
-use crate::version::known::ACCESS_VERSION;
+use crate::version::supported::ACCESS_VERSION;
 use crate::view::JournalEntry;
 
 /// Prefix of the sale ID in a journal entry's reason, which is the entry's only reference to the
 /// sale.
 const ENTRY_REASON: &str = "sale ";
 
-pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, Stop> {
+pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, CommandError> {
     let missing = || invalid("sale_id", format!("sale {id} does not exist"));
     Ok(ledger.view().sale(id)?.ok_or_else(missing)?)
 }
 
 /// Writes a sale and updates the usage counts of the keys that seal destinations.
-pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
     let before = ledger.get_or_default(&key::sale(sale.id))?;
     let keys = |it: &Sale| Vec::from_iter(sealing_key(&it.sealed_destination));
     recount_sealed(ledger, &keys(&before), &keys(sale))?;
@@ -42,7 +42,7 @@ pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
 }
 
 /// Indexes a sale that has the next ID and no state yet, and counts it against the daily limit.
-pub(super) fn register(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), Stop> {
+pub(super) fn register(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
     let reference = Reference { number: sale.id };
     ledger.put(key::sale_key(&sale.key), &reference);
     ledger.put(key::miner_sale(&sale.miner, sale.id), &reference);
@@ -73,13 +73,13 @@ fn account_of(sale: &Sale) -> Account {
 
 /// Moves a sale to a new state and saves it. The caller must have checked that the transition is
 /// allowed.
-pub(super) fn enter(
+pub(super) fn enter_state(
     ledger: &mut Draft<'_>,
     sale: &mut Sale,
     state: SaleState,
     reason: &str,
     is_destination_at_fault: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let from = account_of(sale);
     sale.set_state(state);
     sale.changed_at_ms = ledger.time_ms;
@@ -100,7 +100,7 @@ pub(super) fn enter(
         }
     }
     if from != to && to != Account::Selling {
-        destination::note_result(ledger, sale, is_destination_at_fault)?;
+        destination::record_sale_result(ledger, sale, is_destination_at_fault)?;
         let kind = match state {
             SaleState::Paid => NoticeKind::PayoutSent,
             _ => NoticeKind::PayoutFailed,
@@ -122,7 +122,12 @@ pub(super) fn set_reason(sale: &mut Sale, reason: &str) {
     reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].clone_into(&mut sale.reason);
 }
 
-fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -> Result<(), Stop> {
+fn move_coins(
+    ledger: &mut Draft<'_>,
+    sale: &Sale,
+    from: Account,
+    to: Account,
+) -> Result<(), CommandError> {
     let amount_atomic = sale.amount_atomic;
     let kind = match to {
         Account::Selling => EntryKind::SaleReserved,
@@ -132,10 +137,10 @@ fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -
     ledger.begin_entry(kind, Subject::Pool, &format!("{ENTRY_REASON}{}", sale.id));
     let mut open = ledger.open_miner(&sale.miner)?;
     if from == Account::Mature {
-        check_room(ledger, amount_atomic)?;
+        check_supply_limit(ledger, amount_atomic)?;
         ledger.lend_up_to(&mut open, amount_atomic)?;
     }
-    ledger.transfer_of(&mut open, from, to, amount_atomic)?;
+    ledger.transfer_for(&mut open, from, to, amount_atomic)?;
     if to == Account::Sold {
         ledger.transfer(Account::Exchanged, Account::Bought, amount_atomic)?;
     }
@@ -152,8 +157,8 @@ fn move_coins(ledger: &mut Draft<'_>, sale: &Sale, from: Account, to: Account) -
 }
 
 /// Checks that every account stays within the maximum supply, and therefore cannot overflow.
-fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
-    let mut left_atomic = room_atomic(ledger)?;
+fn check_supply_limit(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
+    let mut left_atomic = remaining_supply_atomic(ledger)?;
     for account in [Account::Exchanged, Account::Selling, Account::Debt] {
         left_atomic = left_atomic.saturating_sub(ledger.account(account)?);
     }
@@ -163,7 +168,7 @@ fn check_room(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
 
 /// Reverses the pool's purchase, drawing on its fees if the bought coins were already withdrawn.
 /// Before version 12, any shortfall becomes an uncovered loss, which stops all payouts.
-fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop> {
+fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
     let mut left_atomic = amount_atomic;
     for source in [Account::Bought].into_iter().chain(SOURCES) {
         let part_atomic = ledger.account(source)?.min(left_atomic);
@@ -175,7 +180,7 @@ fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Stop>
         let problem = format!("the bought coins and the fees are {missing} short of the sale");
         return Err(invalid("to", problem).into());
     }
-    let fits = left_atomic <= room_atomic(ledger)?;
+    let fits = left_atomic <= remaining_supply_atomic(ledger)?;
     require(fits, "amount_atomic", "exceeds the maximum supply")?;
     ledger.transfer(Account::Reconciled, Account::Exchanged, left_atomic)
 }
@@ -185,14 +190,14 @@ fn update_open(
     sale: &Sale,
     from: Account,
     to: Account,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     ledger.change(key::sales_head(), |head| {
         if to == Account::Selling {
             head.open_ids.push(sale.id);
             head.open_atomic = add(head.open_atomic, sale.amount_atomic, "open sales")?;
         } else if from == Account::Selling {
             head.open_ids.retain(|id| *id != sale.id);
-            head.open_atomic = take(head.open_atomic, sale.amount_atomic, "open sales")?;
+            head.open_atomic = subtract(head.open_atomic, sale.amount_atomic, "open sales")?;
         }
         Ok(())
     })
@@ -204,18 +209,18 @@ pub(super) fn notify(
     sale: &Sale,
     kind: NoticeKind,
     (amount_atomic, amount_minor): (u64, u64),
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let Some(user) = ledger.view().user(sale.user_id)? else {
         return Ok(());
     };
-    let fact = Fact {
+    let event = Fact {
         number: sale.id,
-        text: fiat_text(amount_minor, &sale.currency),
+        text: format_fiat(amount_minor, &sale.currency),
         provider: sale.provider,
         coin: ledger.coin.id.field(),
-        ..about(kind, &sale.miner, amount_atomic)
+        ..address_event(kind, &sale.miner, amount_atomic)
     };
-    tell(ledger, &user, fact)
+    notify_user(ledger, &user, event)
 }
 
 /// Replaces a sealed destination in a user's open sales of this coin.
@@ -224,7 +229,7 @@ pub(crate) fn reseal(
     user_id: u64,
     before: &[u8],
     after: &[u8],
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let open = ledger.view().open_sales()?;
     for mut sale in open {
         if sale.user_id == user_id && sale.sealed_destination == before {

@@ -15,14 +15,14 @@ use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
     let head = scan.load(key::sales_head())?;
-    let (mut count, mut open_ids, mut wanted) = (0_u64, Vec::new(), Vec::new());
+    let (mut count, mut open_ids, mut expected) = (0_u64, Vec::new(), Vec::new());
     let mut found = BTreeMap::<String, (i128, i128)>::new();
     scan.each(key::sales_below(None), |_, sale| {
         count += 1;
-        wanted.push((key::sale_key(&sale.key), sale.id));
-        wanted.push((key::miner_sale(&sale.miner, sale.id), sale.id));
+        expected.push((key::sale_key(&sale.key), sale.id));
+        expected.push((key::miner_sale(&sale.miner, sale.id), sale.id));
         if unsettled_refund(&sale).is_some() {
-            wanted.push((key::refunded_sale(sale.id), sale.id));
+            expected.push((key::refunded_sale(sale.id), sale.id));
         }
         let amount_atomic = i128::from(sale.amount_atomic);
         if is_open(&sale) {
@@ -37,24 +37,24 @@ pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(),
     scan.check_equal("L10", || "open sales".into(), head.open_ids, open_ids);
     let selling: i128 = found.values().map(|it| it.0).sum();
     let sold: i128 = found.values().map(|it| it.1).sum();
-    for (what, kept, sum) in [
+    for (label, stored, sum) in [
         ("coins of open sales", i128::from(head.open_atomic), selling),
         ("selling", amount(accounts, Account::Selling), selling),
         ("sold", amount(accounts, Account::Sold), sold),
         ("exchanged", amount(accounts, Account::Exchanged), -sold),
     ] {
-        scan.check_equal("L5", || what.into(), kept, sum);
+        scan.check_equal("L5", || label.into(), stored, sum);
     }
-    let mut kept = BTreeMap::<String, (i128, i128)>::new();
+    let mut stored = BTreeMap::<String, (i128, i128)>::new();
     scan.each(key::miners_after(None), |address, miner| {
         if miner.selling_atomic > 0 || miner.sold_atomic > 0 {
             let own = (miner.selling_atomic.into(), miner.sold_atomic.into());
-            kept.insert(text(key::text_after_kind(address))?, own);
+            stored.insert(text(key::text_after_kind(address))?, own);
         }
         Ok(())
     })?;
-    scan.check_equal("L7", || "selling and sold by miner".into(), kept, found);
-    scan.check_indexes(key::sale_indexes(), wanted)
+    scan.check_equal("L7", || "selling and sold by miner".into(), stored, found);
+    scan.check_indexes(key::sale_indexes(), expected)
 }
 
 /// Returns the sealing keys used by the open sales of all coins.

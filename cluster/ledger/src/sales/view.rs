@@ -34,7 +34,7 @@ impl LedgerView<'_> {
     }
 
     /// Returns the gross total of the sales on the UTC day of `now_ms`.
-    pub fn sales_taken_minor(&self, now_ms: u64) -> Result<u64> {
+    pub fn daily_sales_minor(&self, now_ms: u64) -> Result<u64> {
         let head = self.sales_head()?;
         Ok(if head.day >= day_of(now_ms) { head.day_minor } else { 0 })
     }
@@ -93,14 +93,14 @@ impl LedgerView<'_> {
 
     /// Lists sales with IDs below `before`, newest first.
     pub fn sales(&self, before: Option<u64>, limit: usize) -> Result<Vec<Sale>> {
-        self.page_back(key::sales_below(before), limit, |_, sale| Ok(sale))
+        self.page_rev(key::sales_below(before), limit, |_, sale| Ok(sale))
     }
 
     /// Lists an address's sales with IDs below `before`, newest first, including those of previous
     /// owners.
     pub fn miner_sales(&self, miner: &str, before: Option<u64>, limit: usize) -> Result<Vec<Sale>> {
         let range = key::miner_sales_below(miner, before);
-        self.page_back(range, limit, |_, found| self.indexed_sale(found.number))
+        self.page_rev(range, limit, |_, found| self.indexed_sale(found.number))
     }
 
     pub(super) fn addresses_with_destination(&self) -> Result<Vec<String>> {

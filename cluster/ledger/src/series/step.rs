@@ -24,7 +24,7 @@ impl Step {
     }
 
     /// Returns the number of spans retained before the running one, or `None` if all are retained.
-    const fn kept(self) -> Option<u64> {
+    const fn retained(self) -> Option<u64> {
         match self {
             Self::TenMinutes => Some(144),
             Self::Hour => Some(31 * 24),
@@ -39,8 +39,8 @@ impl Step {
 
     /// Returns the number of the oldest span that is retained at `time_ms`.
     pub(crate) fn oldest_at(self, time_ms: u64) -> u64 {
-        let kept = self.kept().unwrap_or(u64::MAX);
-        self.number_at(time_ms).saturating_sub(kept)
+        let retained = self.retained().unwrap_or(u64::MAX);
+        self.number_at(time_ms).saturating_sub(retained)
     }
 }
 

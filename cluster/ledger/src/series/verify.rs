@@ -5,24 +5,24 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger as row;
 
-use crate::record::{count as count_keys, text, wide};
+use crate::record::{count as count_keys, decode_u128, text};
 use crate::scan::Scan;
 use crate::series::step::{Owner, Step};
 use crate::series::{self, Rejects, Work, count};
 use crate::{StateError, key};
 
 /// An owner's lifetime totals, as stored in its record.
-struct Ever {
+struct LifetimeTotals {
     work: Work,
     rejects: Rejects,
 }
 
 pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), StateError> {
-    let ever = Ever {
-        work: Work { shares: totals.shares, work: wide(&totals.work)? },
+    let lifetime = LifetimeTotals {
+        work: Work { shares: totals.shares, work: decode_u128(&totals.work)? },
         rejects: totals.rejects.clone(),
     };
-    let mut spans = check_owner(scan, Owner::Pool, totals.running.as_ref(), &ever)?;
+    let mut spans = check_owner(scan, Owner::Pool, totals.running.as_ref(), &lifetime)?;
     let mut miners = Vec::new();
     scan.each(key::miners_after(None), |key, miner| {
         miners.push((text(key::text_after_kind(key))?, miner));
@@ -45,15 +45,15 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
     })?;
     let (mut spans, mut rejects) = (0, Rejects::new());
     for (name, worker) in workers {
-        let work = Work { shares: worker.shares, work: wide(&worker.work)? };
+        let work = Work { shares: worker.shares, work: decode_u128(&worker.work)? };
         count(&mut rejects, &worker.rejects);
         let (running, rejects) = (worker.running, worker.rejects);
         let owner = Owner::Worker(miner.number, &name);
-        spans += check_owner(scan, owner, running.as_ref(), &Ever { work, rejects })?;
+        spans += check_owner(scan, owner, running.as_ref(), &LifetimeTotals { work, rejects })?;
     }
-    let work = Work { shares: miner.shares, work: wide(&miner.work)? };
-    let (owner, ever) = (Owner::Miner(miner.number), Ever { work, rejects });
-    Ok(spans + check_owner(scan, owner, miner.running.as_ref(), &ever)?)
+    let work = Work { shares: miner.shares, work: decode_u128(&miner.work)? };
+    let (owner, lifetime) = (Owner::Miner(miner.number), LifetimeTotals { work, rejects });
+    Ok(spans + check_owner(scan, owner, miner.running.as_ref(), &lifetime)?)
 }
 
 /// Checks an owner's series and returns its number of spans.
@@ -61,10 +61,10 @@ fn check_owner(
     scan: &mut Scan<'_>,
     owner: Owner<'_>,
     running: Option<&row::RunningSpan>,
-    ever: &Ever,
+    lifetime: &LifetimeTotals,
 ) -> Result<u64, StateError> {
-    let nothing = row::RunningSpan::default();
-    let running = running.unwrap_or(&nothing);
+    let empty = row::RunningSpan::default();
+    let running = running.unwrap_or(&empty);
     let closed_at_ms = series::start_of(running);
     let mut shorter: Option<(Step, Spans)> = None;
     let mut count = 0;
@@ -89,9 +89,9 @@ fn check_owner(
     for (_, day) in days {
         series::merge(&mut all, &day)?;
     }
-    let found = (all.shares, wide(&all.work)?, all.rejects);
-    let kept = (ever.work.shares, ever.work.work, ever.rejects.clone());
-    scan.check_equal("L10", || format!("{owner:?}: all days"), kept, found);
+    let found = (all.shares, decode_u128(&all.work)?, all.rejects);
+    let stored = (lifetime.work.shares, lifetime.work.work, lifetime.rejects.clone());
+    scan.check_equal("L10", || format!("{owner:?}: all days"), stored, found);
     Ok(count)
 }
 
@@ -116,22 +116,22 @@ fn check_sums(
     (long, longer): (Step, &Spans),
     closed_at_ms: u64,
 ) -> Result<(), StateError> {
-    let kept_from_ms = short.oldest_at(closed_at_ms) * short.length_ms();
+    let retained_from_ms = short.oldest_at(closed_at_ms) * short.length_ms();
     // Shorter spans may have expired prematurely while the ledger time was ahead.
     let after_rewind = match scan.load(key::rewound())?.number {
         0 => 0,
         rewound_ms => long.number_at(rewound_ms) + 1,
     };
-    let first = kept_from_ms.div_ceil(long.length_ms()).max(after_rewind);
+    let first = retained_from_ms.div_ceil(long.length_ms()).max(after_rewind);
     let mut sums = Spans::new();
     for (number, span) in shorter {
-        let of = long.number_at(number.saturating_mul(short.length_ms()));
-        if of >= first {
-            series::merge(sums.entry(of).or_default(), span)?;
+        let parent = long.number_at(number.saturating_mul(short.length_ms()));
+        if parent >= first {
+            series::merge(sums.entry(parent).or_default(), span)?;
         }
     }
-    let kept = longer.range(first..);
-    let kept: Spans = kept.map(|(number, span)| (*number, span.clone())).collect();
-    scan.check_equal("L10", || format!("{owner:?}: each {long:?}"), kept, sums);
+    let stored = longer.range(first..);
+    let stored: Spans = stored.map(|(number, span)| (*number, span.clone())).collect();
+    scan.check_equal("L10", || format!("{owner:?}: each {long:?}"), stored, sums);
     Ok(())
 }

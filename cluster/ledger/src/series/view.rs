@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger as row;
 
 use crate::reader::{LedgerView, Result};
-use crate::record::{each, wide};
+use crate::record::{decode_u128, each};
 use crate::series::step::{FINEST, Owner, Step};
 use crate::state::Direction;
 use crate::{key, series};
@@ -51,7 +51,7 @@ impl LedgerView<'_> {
     pub fn miner_series(&self, address: &str, query: SeriesQuery) -> Result<Option<Vec<Span>>> {
         let miner = self.load(key::miner(address))?;
         miner
-            .map(|miner| self.whole_series(Owner::Miner(miner.number), miner.running, query))
+            .map(|miner| self.series_with_archive(Owner::Miner(miner.number), miner.running, query))
             .transpose()
     }
 
@@ -65,7 +65,7 @@ impl LedgerView<'_> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
         let worker = self.load(key::worker(address, name))?;
         let owner = Owner::Worker(miner.number, name);
-        worker.map(|worker| self.whole_series(owner, worker.running, query)).transpose()
+        worker.map(|worker| self.series_with_archive(owner, worker.running, query)).transpose()
     }
 
     /// Returns the time of the pool's first share in `span`, or `None` unless its current run of
@@ -133,14 +133,14 @@ impl LedgerView<'_> {
         query: SeriesQuery,
     ) -> Result<Vec<Span>> {
         let step = query.step;
-        let wanted = query.since_ms.div_ceil(step.length_ms());
+        let requested = query.since_ms.div_ceil(step.length_ms());
         // Expired spans stay in the state until the owner's next work.
-        let first = wanted.max(step.oldest_at(self.time_ms()?));
+        let first = requested.max(step.oldest_at(self.time_ms()?));
         let end = query.before_ms.div_ceil(step.length_ms());
         let mut rows = self.newest_spans(owner, step, first, end)?;
-        if let Some(row::RunningSpan { span: Some(now), .. }) = &running {
+        if let Some(row::RunningSpan { span: Some(current), .. }) = &running {
             let start_ms = running.as_ref().map_or(0, series::start_of);
-            add_running(&mut rows, step.number_at(start_ms), now, first..end)?;
+            add_running(&mut rows, step.number_at(start_ms), current, first..end)?;
         }
         let oldest = rows.len().saturating_sub(SPANS_MAX);
         let spans = rows.drain(oldest..);
@@ -179,9 +179,9 @@ fn add_running(
     rows: &mut Vec<(u64, row::Span)>,
     number: u64,
     running: &row::Span,
-    wanted: std::ops::Range<u64>,
+    requested: std::ops::Range<u64>,
 ) -> Result<()> {
-    if !wanted.contains(&number) {
+    if !requested.contains(&number) {
         return Ok(());
     }
     match rows.last_mut() {
@@ -197,7 +197,7 @@ fn read_span(step: Step, number: u64, row: row::Span) -> Result<Span> {
     Ok(Span {
         start_ms: number.saturating_mul(step.length_ms()),
         shares: row.shares,
-        work: wide(&row.work)?,
+        work: decode_u128(&row.work)?,
         rejects: row.rejects,
     })
 }

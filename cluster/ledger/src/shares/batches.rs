@@ -9,7 +9,7 @@ use raftpool_proto::ledger as row;
 use crate::check::invalid;
 use crate::command::BatchId;
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 use crate::{Rejection, key};
 
 /// Number of recent sequence numbers that are tracked per node.
@@ -18,7 +18,7 @@ pub const WINDOW: u64 = 4096;
 const BITMAP_BYTES: usize = (WINDOW / 8) as usize;
 
 /// Marks a batch as applied. Returns false if it was already applied.
-pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop> {
+pub(crate) fn admit(draft: &mut Draft<'_>, batch: &BatchId) -> Result<bool, CommandError> {
     for (field, number) in
         [("node_id", batch.node_id), ("epoch", batch.epoch), ("sequence", batch.sequence)]
     {
@@ -27,7 +27,7 @@ pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop
         }
     }
     let key = key::node(batch.node_id);
-    let mut node = books.get_or_default(&key)?;
+    let mut node = draft.get_or_default(&key)?;
     if batch.epoch < node.epoch {
         return Err(Rejection::OldEpoch {
             node_id: batch.node_id,
@@ -46,7 +46,7 @@ pub(crate) fn admit(books: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Stop
     if !mark(&mut node, batch.sequence) {
         return Ok(false);
     }
-    books.put(key, &node);
+    draft.put(key, &node);
     Ok(true)
 }
 
@@ -59,19 +59,19 @@ fn mark(node: &mut row::Node, sequence: u64) -> bool {
             node.applied.fill(0);
         } else {
             for skipped in node.highest + 1..=sequence {
-                let (byte, bit) = place(skipped);
+                let (byte, bit) = bit_position(skipped);
                 node.applied[byte] &= !bit;
             }
         }
         node.highest = sequence;
     }
-    let (byte, bit) = place(sequence);
+    let (byte, bit) = bit_position(sequence);
     let is_new = node.applied[byte] & bit == 0;
     node.applied[byte] |= bit;
     is_new
 }
 
-fn place(sequence: u64) -> (usize, u8) {
+fn bit_position(sequence: u64) -> (usize, u8) {
     let position = sequence % WINDOW;
     ((position / 8) as usize, 1 << (position % 8))
 }
@@ -94,7 +94,7 @@ mod tests {
 
         /// Compares the bitmap with an unbounded set.
         #[test]
-        fn bitmap_remembers_every_sequence_of_the_window(
+        fn bitmap_tracks_every_sequence_in_window(
             steps in prop::collection::vec((any::<bool>(), 0..2 * WINDOW), 1..200)
         ) {
             let mut node = row::Node { epoch: 1, ..Default::default() };

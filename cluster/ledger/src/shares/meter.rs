@@ -9,11 +9,11 @@ const MINUTE_MS: u64 = 60_000;
 /// Adds work at the ledger time `now_ms`.
 pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {
     let minute = now_ms / MINUTE_MS;
-    let passed = minute.saturating_sub(meter.newest_minute);
-    if meter.work.is_empty() || passed >= BUCKETS as u64 {
+    let elapsed_minutes = minute.saturating_sub(meter.newest_minute);
+    if meter.work.is_empty() || elapsed_minutes >= BUCKETS as u64 {
         *meter = Meter { newest_minute: minute, since_ms: now_ms, work: vec![0] };
     } else {
-        for _ in 0..passed {
+        for _ in 0..elapsed_minutes {
             meter.work.insert(0, 0);
         }
         meter.work.truncate(BUCKETS);
@@ -42,7 +42,7 @@ mod tests {
     const START: u64 = 1_700_000_000_000;
 
     #[test]
-    fn hashrate_of_steady_work_is_its_rate() {
+    fn steady_work_yields_its_hashrate() {
         let mut meter = Meter::default();
         let mut now = START;
         for second in 0..3_600 {
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn hashrate_of_a_new_worker_counts_from_its_beginning() {
+    fn new_worker_hashrate_is_measured_from_first_share() {
         let mut meter = Meter::default();
         for second in 0..120 {
             add(&mut meter, START + second * 1_000, 500);
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn hashrate_fades_to_nothing_and_begins_anew() {
+    fn hashrate_decays_to_zero_and_restarts() {
         let mut meter = Meter::default();
         add(&mut meter, START, 60_000);
         assert_eq!(hashrate(&meter, START), 1_000);
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn time_that_stands_still_is_no_division_by_zero() {
+    fn zero_elapsed_time_does_not_divide_by_zero() {
         let mut meter = Meter::default();
         add(&mut meter, 0, u64::MAX);
         add(&mut meter, 0, u64::MAX);

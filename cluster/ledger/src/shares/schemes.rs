@@ -12,18 +12,18 @@ use crate::check::invalid;
 use crate::coin::registry::EXPECTED_INCOME_LIMIT_ATOMIC;
 use crate::command::{Account, Scheme, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::rules::set_aside_bps;
+use crate::miner_settings::preferred_scheme;
 use crate::names::scheme_name;
 use crate::reserve::RESUME_BLOCKS;
 use crate::settings::{fee_bps, is_offered};
-use crate::shares::score::{SCORE_OF_A_BLOCK, Work};
-use crate::stop::Stop;
-use crate::terms::preferred_scheme;
+use crate::shares::score::{BLOCK_SCORE, Work};
 use crate::{Rejection, key, network};
 
 /// A share whose scheme and payment have been determined.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Booked<'a> {
+pub(crate) struct AdmittedShare<'a> {
     pub(crate) work: Work<'a>,
     /// Never `Unspecified`.
     pub(crate) scheme: Scheme,
@@ -34,7 +34,7 @@ pub(crate) struct Booked<'a> {
 }
 
 /// Returns whether shares of this scheme are paid immediately from the reserve.
-pub fn is_paid_at_once(scheme: Scheme) -> bool {
+pub fn is_paid_per_share(scheme: Scheme) -> bool {
     matches!(scheme, Scheme::Pps | Scheme::Fpps)
 }
 
@@ -45,7 +45,7 @@ pub fn is_paid_at_once(scheme: Scheme) -> bool {
 /// block income. The score is capped at one block, because a share above the network difficulty
 /// still solves only one block.
 pub fn payment(score: u128, income_atomic: u64, fee_bps: u32) -> u128 {
-    let score = score.min(SCORE_OF_A_BLOCK);
+    let score = score.min(BLOCK_SCORE);
     let income_atomic = income_atomic.min(EXPECTED_INCOME_LIMIT_ATOMIC);
     // The factors have at most 64, 46 and 14 bits, so the product fits.
     let kept_bps = 10_000_u32.saturating_sub(fee_bps);
@@ -53,25 +53,25 @@ pub fn payment(score: u128, income_atomic: u64, fee_bps: u32) -> u128 {
 }
 
 /// Selects the scheme and payment for each share of one command, in order.
-pub(crate) struct Desk<'a> {
+pub(crate) struct SchemeSelector<'a> {
     settings: &'a Settings,
     /// Cache of miners' preferred schemes, because a batch has many shares per miner.
     preferred: BTreeMap<&'a str, Option<Scheme>>,
     /// Loaded when the first share needs the reserve.
-    reserve: Option<Till>,
+    reserve: Option<ReserveBudget>,
 }
 
-struct Till {
+struct ReserveBudget {
     before: row::Reserve,
     row: row::Reserve,
     /// Remaining spendable amount. Each share costs an extra atomic unit, because its fraction may
     /// complete a whole one.
-    left: u128,
+    remaining: u128,
     fees_atomic: u64,
     is_setting_aside: bool,
 }
 
-impl<'a> Desk<'a> {
+impl<'a> SchemeSelector<'a> {
     pub(crate) fn new(settings: &'a Settings) -> Self {
         Self { settings, preferred: BTreeMap::new(), reserve: None }
     }
@@ -79,17 +79,17 @@ impl<'a> Desk<'a> {
     /// Determines the scheme and payment of a share.
     pub(crate) fn admit(
         &mut self,
-        books: &mut Draft<'_>,
+        draft: &mut Draft<'_>,
         work: Work<'a>,
-    ) -> Result<Booked<'a>, Stop> {
-        let scheme = self.scheme_of(books, &work)?;
+    ) -> Result<AdmittedShare<'a>, CommandError> {
+        let scheme = self.scheme_of(draft, &work)?;
         if !is_offered(self.settings, scheme) {
             return Err(Rejection::SchemeNotOffered(scheme_name(scheme)).into());
         }
-        match self.book(books, work, scheme)? {
-            Some(booked) => Ok(booked),
+        match self.try_admit(draft, work, scheme)? {
+            Some(admitted) => Ok(admitted),
             None if self.settings.pplns_offered => Ok(unpaid(work, Scheme::Pplns)),
-            None if self.till(books)?.row.is_exhausted => {
+            None if self.budget(draft)?.row.is_exhausted => {
                 Err(Rejection::ReserveExhausted(scheme_name(scheme)).into())
             }
             None => {
@@ -104,62 +104,62 @@ impl<'a> Desk<'a> {
     /// the restrictions on new work do not reject it.
     pub(crate) fn admit_finder(
         &mut self,
-        books: &mut Draft<'_>,
+        draft: &mut Draft<'_>,
         work: Work<'a>,
-    ) -> Result<Booked<'a>, Stop> {
-        let scheme = self.scheme_of(books, &work)?;
-        let booked = self.book(books, work, scheme)?;
-        Ok(booked.unwrap_or_else(|| unpaid(work, Scheme::Pplns)))
+    ) -> Result<AdmittedShare<'a>, CommandError> {
+        let scheme = self.scheme_of(draft, &work)?;
+        let admitted = self.try_admit(draft, work, scheme)?;
+        Ok(admitted.unwrap_or_else(|| unpaid(work, Scheme::Pplns)))
     }
 
     /// Resolves a share's scheme. In order of precedence: the share's own, the miner's preference,
     /// the listener's, and the pool's default.
-    fn scheme_of(&mut self, books: &Draft<'_>, work: &Work<'a>) -> Result<Scheme, Stop> {
+    fn scheme_of(&mut self, draft: &Draft<'_>, work: &Work<'a>) -> Result<Scheme, CommandError> {
         if work.scheme != Scheme::Unspecified {
             return Ok(work.scheme);
         }
         let preferred = match self.preferred.get(work.miner) {
             Some(preferred) => *preferred,
             None => {
-                let preferred = preferred_scheme(books, self.settings, work.miner)?;
+                let preferred = preferred_scheme(draft, self.settings, work.miner)?;
                 self.preferred.insert(work.miner, preferred);
                 preferred
             }
         };
         let listener = Some(work.listener_scheme);
         let listener = listener.filter(|scheme| is_offered(self.settings, *scheme));
-        let usual = self.settings.default_scheme();
-        Ok(preferred.or(listener).unwrap_or(usual))
+        let pool_default = self.settings.default_scheme();
+        Ok(preferred.or(listener).unwrap_or(pool_default))
     }
 
     /// Returns `None` if the reserve cannot cover the share, or the block reward is not known yet.
-    fn book<'w>(
+    fn try_admit<'w>(
         &mut self,
-        books: &mut Draft<'_>,
+        draft: &mut Draft<'_>,
         work: Work<'w>,
         scheme: Scheme,
-    ) -> Result<Option<Booked<'w>>, Stop> {
-        if !is_paid_at_once(scheme) {
+    ) -> Result<Option<AdmittedShare<'w>>, CommandError> {
+        if !is_paid_per_share(scheme) {
             return Ok(Some(unpaid(work, scheme)));
         }
         let settings = self.settings;
-        let now_ms = books.time_ms;
-        let income_max_atomic = books.coin.expected_income_max_atomic;
-        let till = self.till(books)?;
+        let now_ms = draft.time_ms;
+        let income_max_atomic = draft.coin.expected_income_max_atomic;
+        let budget = self.budget(draft)?;
         let reward_atomic = match work.expected_reward_atomic {
-            0 => till.row.expected_reward_atomic,
+            0 => budget.row.expected_reward_atomic,
             reward_atomic => reward_atomic,
         };
         if reward_atomic == 0 {
             return Ok(None);
         }
         let income_atomic = match scheme {
-            Scheme::Fpps => reward_atomic.saturating_add(till.fees_atomic),
+            Scheme::Fpps => reward_atomic.saturating_add(budget.fees_atomic),
             _ => reward_atomic,
         };
-        till.row.expected_reward_atomic = reward_atomic;
-        till.row.expected_income_atomic = income_atomic;
-        if till.row.is_exhausted {
+        budget.row.expected_reward_atomic = reward_atomic;
+        budget.row.expected_income_atomic = income_atomic;
+        if budget.row.is_exhausted {
             return Ok(None);
         }
         let income_atomic = income_atomic.min(income_max_atomic);
@@ -167,64 +167,64 @@ impl<'a> Desk<'a> {
         let payment = with_fee(fee_bps(settings, scheme));
         // The amount set aside also leaves the reserve. It is at most the whole fee and has its own
         // fraction.
-        let (fee, fractions) = match till.is_setting_aside {
+        let (fee, fractions) = match budget.is_setting_aside {
             true => (with_fee(0) - payment, 2),
             false => (0, 1),
         };
         let cost = payment + fee + (fractions << 64);
-        match till.left.checked_sub(cost) {
-            Some(left) => {
-                till.left = left;
-                Ok(Some(Booked { work, scheme, payment, fee }))
+        match budget.remaining.checked_sub(cost) {
+            Some(remaining) => {
+                budget.remaining = remaining;
+                Ok(Some(AdmittedShare { work, scheme, payment, fee }))
             }
             None => {
-                till.row.is_exhausted = true;
-                till.row.changed_at_ms = now_ms;
+                budget.row.is_exhausted = true;
+                budget.row.changed_at_ms = now_ms;
                 Ok(None)
             }
         }
     }
 
-    fn till(&mut self, books: &mut Draft<'_>) -> Result<&mut Till, Stop> {
+    fn budget(&mut self, draft: &mut Draft<'_>) -> Result<&mut ReserveBudget, CommandError> {
         match self.reserve {
-            Some(ref mut till) => Ok(till),
-            None => Ok(self.reserve.insert(Till::open(books, self.settings)?)),
+            Some(ref mut budget) => Ok(budget),
+            None => Ok(self.reserve.insert(ReserveBudget::open(draft, self.settings)?)),
         }
     }
 
     /// Stores the reserve record if the shares changed it.
-    pub(crate) fn close(self, books: &mut Draft<'_>) {
-        if let Some(till) = self.reserve
-            && till.row != till.before
+    pub(crate) fn close(self, draft: &mut Draft<'_>) {
+        if let Some(budget) = self.reserve
+            && budget.row != budget.before
         {
-            books.put(key::reserve(), &till.row);
+            draft.put(key::reserve(), &budget.row);
         }
     }
 }
 
-impl Till {
-    fn open(books: &mut Draft<'_>, settings: &Settings) -> Result<Self, Stop> {
-        let before = books.get_or_default(&key::reserve())?;
+impl ReserveBudget {
+    fn open(draft: &mut Draft<'_>, settings: &Settings) -> Result<Self, CommandError> {
+        let before = draft.get_or_default(&key::reserve())?;
         let mut row = before;
-        let held_atomic = books.account(Account::Reserve)?;
+        let held_atomic = draft.account(Account::Reserve)?;
         let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
         let resume = row.expected_income_atomic.saturating_mul(RESUME_BLOCKS);
         if row.is_exhausted && spendable >= resume {
             row.is_exhausted = false;
-            row.changed_at_ms = books.time_ms;
+            row.changed_at_ms = draft.time_ms;
         }
         Ok(Self {
             before,
             row,
-            left: u128::from(spendable) << 64,
-            fees_atomic: network::average_fees_atomic(books.state())?,
+            remaining: u128::from(spendable) << 64,
+            fees_atomic: network::average_fees_atomic(draft.state())?,
             is_setting_aside: set_aside_bps(settings) > 0,
         })
     }
 }
 
-fn unpaid(work: Work<'_>, scheme: Scheme) -> Booked<'_> {
-    Booked { work, scheme, payment: 0, fee: 0 }
+fn unpaid(work: Work<'_>, scheme: Scheme) -> AdmittedShare<'_> {
+    AdmittedShare { work, scheme, payment: 0, fee: 0 }
 }
 
 #[cfg(test)]
@@ -232,20 +232,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_share_earns_its_part_of_a_block_to_the_fraction_of_a_unit() {
+    fn payment_is_exact_to_a_fraction_of_a_unit() {
         let unit = 1_u128 << 64;
-        assert_eq!(payment(SCORE_OF_A_BLOCK, 30_000_000, 0), 30_000_000 * unit);
-        assert_eq!(payment(SCORE_OF_A_BLOCK, 30_000_000, 100), 29_700_000 * unit);
-        assert_eq!(payment(SCORE_OF_A_BLOCK / 4, 3, 0), 3 * unit / 4);
+        assert_eq!(payment(BLOCK_SCORE, 30_000_000, 0), 30_000_000 * unit);
+        assert_eq!(payment(BLOCK_SCORE, 30_000_000, 100), 29_700_000 * unit);
+        assert_eq!(payment(BLOCK_SCORE / 4, 3, 0), 3 * unit / 4);
         assert_eq!(payment(1, 1, 0), 1);
         assert_eq!(payment(1, 1, 1), 0);
-        assert_eq!(payment(SCORE_OF_A_BLOCK, 1, 10_000), 0);
+        assert_eq!(payment(BLOCK_SCORE, 1, 10_000), 0);
     }
 
     #[test]
-    fn no_share_is_worth_more_than_a_block_and_no_batch_leaves_its_type() {
-        let most = payment(u128::MAX, u64::MAX, 0);
-        assert_eq!(most, u128::from(EXPECTED_INCOME_LIMIT_ATOMIC) << 64);
-        assert!(most.checked_mul(65_536).is_some());
+    fn payment_is_capped_at_one_block_and_batch_cannot_overflow() {
+        let max_payment = payment(u128::MAX, u64::MAX, 0);
+        assert_eq!(max_payment, u128::from(EXPECTED_INCOME_LIMIT_ATOMIC) << 64);
+        assert!(max_payment.checked_mul(65_536).is_some());
     }
 }

@@ -8,10 +8,10 @@ use crate::check::{check_names, invalid};
 use crate::coin::CoinParams;
 use crate::command::{Scheme, Share};
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 
 /// The score of the expected work of one block.
-pub const SCORE_OF_A_BLOCK: u128 = 1 << 64;
+pub const BLOCK_SCORE: u128 = 1 << 64;
 
 /// Maximum work of one share, in blocks. Far above any real share, and far below the point where a
 /// full batch could overflow.
@@ -35,26 +35,27 @@ pub(crate) struct Work<'a> {
     pub(crate) expected_reward_atomic: u64,
 }
 
-pub(crate) fn check<'a>(books: &Draft<'_>, share: &'a Share) -> Result<Work<'a>, Stop> {
-    check_names(books, &share.miner, &share.worker)?;
-    Ok(work_of(share, &books.coin)?)
+pub(crate) fn check<'a>(draft: &Draft<'_>, share: &'a Share) -> Result<Work<'a>, CommandError> {
+    check_names(draft, &share.miner, &share.worker)?;
+    Ok(validate_share(share, &draft.coin)?)
 }
 
-fn work_of<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejection> {
-    let named = |field, scheme| Scheme::try_from(scheme).map_err(|_| invalid(field, "is unknown"));
-    let scheme = named("scheme", share.scheme)?;
-    let listener_scheme = named("listener_scheme", share.listener_scheme)?;
+fn validate_share<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejection> {
+    let parse_scheme =
+        |field, scheme| Scheme::try_from(scheme).map_err(|_| invalid(field, "is unknown"));
+    let scheme = parse_scheme("scheme", share.scheme)?;
+    let listener_scheme = parse_scheme("listener_scheme", share.listener_scheme)?;
     if share.difficulty == 0 {
         return Err(invalid("difficulty", "must be above 0"));
     }
     let network_difficulty = network_difficulty(&share.network_difficulty)?;
     let score = score(share.difficulty, network_difficulty);
-    if score > BLOCKS_PER_SHARE_MAX * SCORE_OF_A_BLOCK {
+    if score > BLOCKS_PER_SHARE_MAX * BLOCK_SCORE {
         return Err(invalid("difficulty", "must be at most 2^32 times the network difficulty"));
     }
     if share.expected_reward_atomic > coin.expected_income_max_atomic {
-        let most = coin.currency.amount(coin.expected_income_max_atomic);
-        let problem = format!("must be at most {most}, which is far above any block reward");
+        let max = coin.currency.amount(coin.expected_income_max_atomic);
+        let problem = format!("must be at most {max}, which is far above any block reward");
         return Err(invalid("expected_reward_atomic", problem));
     }
     Ok(Work {
@@ -72,7 +73,7 @@ fn work_of<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, Rejectio
 
 /// Returns `floor(difficulty * 2^64 / network_difficulty)`. `network_difficulty` must not be 0.
 pub(crate) fn score(difficulty: u64, network_difficulty: u128) -> u128 {
-    u128::from(difficulty) * SCORE_OF_A_BLOCK / network_difficulty
+    u128::from(difficulty) * BLOCK_SCORE / network_difficulty
 }
 
 pub(crate) fn network_difficulty(bytes: &[u8]) -> Result<u128, Rejection> {
@@ -93,22 +94,22 @@ mod tests {
 
     #[test]
     fn score_is_rounded_down_to_units_of_a_block() {
-        assert_eq!(score(1, 1), SCORE_OF_A_BLOCK);
-        assert_eq!(score(1, 3), SCORE_OF_A_BLOCK / 3);
+        assert_eq!(score(1, 1), BLOCK_SCORE);
+        assert_eq!(score(1, 3), BLOCK_SCORE / 3);
         assert_eq!(score(1, u128::MAX), 0);
         assert_eq!(score(u64::MAX, 1), u128::from(u64::MAX) << 64);
     }
 
     #[test]
-    fn network_difficulty_takes_up_to_128_bits() {
+    fn network_difficulty_accepts_up_to_128_bits() {
         assert_eq!(network_difficulty(&[1, 0]).unwrap(), 256);
-        assert_eq!(network_difficulty(&[0; 40]).unwrap_err(), zero());
-        assert_eq!(network_difficulty(&[]).unwrap_err(), zero());
+        assert_eq!(network_difficulty(&[0; 40]).unwrap_err(), zero_error());
+        assert_eq!(network_difficulty(&[]).unwrap_err(), zero_error());
         assert_eq!(network_difficulty(&[0xff; 16]).unwrap(), u128::MAX);
         assert!(network_difficulty(&[0xff; 17]).unwrap_err().to_string().contains("2^128"));
     }
 
-    fn zero() -> Rejection {
+    fn zero_error() -> Rejection {
         invalid("network_difficulty", "must be above 0")
     }
 }

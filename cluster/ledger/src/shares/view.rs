@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::wide;
+use crate::record::decode_u128;
 use crate::shares::meter;
 
 /// The pool's lifetime totals.
@@ -40,21 +40,21 @@ impl LedgerView<'_> {
         let meter = totals.meter.unwrap_or_default();
         Ok(Totals {
             shares: totals.shares,
-            work: wide(&totals.work)?,
+            work: decode_u128(&totals.work)?,
             rejects: totals.rejects,
             blocks: totals.blocks,
             blocks_settled: totals.blocks_settled,
             blocks_orphaned: totals.blocks_orphaned,
             payouts: totals.payouts,
             miners: totals.miners,
-            window_score: wide(&window.total_score)?,
+            window_score: decode_u128(&window.total_score)?,
             hashrate: meter::hashrate(&meter, self.time_ms()?),
-            round_score: wide(&totals.round_score)?,
+            round_score: decode_u128(&totals.round_score)?,
         })
     }
 
     /// Returns a node's latest epoch and its highest applied sequence number.
-    pub fn batches_of_node(&self, node_id: u64) -> Result<Option<(u64, u64)>> {
+    pub fn batch_position(&self, node_id: u64) -> Result<Option<(u64, u64)>> {
         let node = self.load(key::node(node_id))?;
         Ok(node.map(|node| (node.epoch, node.highest)))
     }

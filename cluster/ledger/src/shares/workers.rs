@@ -6,12 +6,12 @@ use crate::arithmetic::{add, add_wide};
 use crate::check::check_names;
 use crate::command::{RejectReason, WorkerReport};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key;
-use crate::record::{wide, wide_bytes};
+use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work, count};
 use crate::shares::meter;
-use crate::stop::Stop;
 
 /// Maximum number of worker records per miner. The work of additional workers is credited to the
 /// unnamed worker, so arbitrary names cannot fill the disk.
@@ -27,12 +27,12 @@ pub(super) struct OpenWorker<'a> {
 
 /// Loads a worker's record, or the unnamed worker's if the miner has too many workers.
 pub(super) fn open_worker<'a>(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     address: &str,
     name: &'a str,
     miner: &row::Miner,
-) -> Result<OpenWorker<'a>, Stop> {
-    let load = |name| books.get(&key::worker(address, name));
+) -> Result<OpenWorker<'a>, CommandError> {
+    let load = |name| draft.get(&key::worker(address, name));
     let (name, known) = match load(name)? {
         None if miner.workers >= WORKERS_PER_MINER_MAX => ("", load("")?),
         known => (name, known),
@@ -41,33 +41,33 @@ pub(super) fn open_worker<'a>(
 }
 
 pub(super) fn close_worker(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     address: &str,
     miner: &mut row::Miner,
     open: OpenWorker<'_>,
 ) {
     miner.workers += u64::from(open.is_new);
-    books.put(key::worker(address, open.name), &open.worker);
+    draft.put(key::worker(address, open.name), &open.worker);
 }
 
-pub(super) fn book_worker(
-    books: &mut Draft<'_>,
+pub(super) fn credit_worker(
+    draft: &mut Draft<'_>,
     miner: u64,
     open: &mut OpenWorker<'_>,
     work: Work,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let worker = &mut open.worker;
     worker.shares = add(worker.shares, work.shares, "worker shares")?;
-    worker.work = wide_bytes(add_wide(wide(&worker.work)?, work.work, "worker work")?);
-    worker.last_share_ms = books.time_ms;
+    worker.work = encode_u128(add_wide(decode_u128(&worker.work)?, work.work, "worker work")?);
+    worker.last_share_ms = draft.time_ms;
     let meter = worker.meter.get_or_insert_default();
-    meter::add(meter, books.time_ms, metered(work.work));
-    let (owner, none) = (Owner::Worker(miner, open.name), Rejects::new());
-    series::book(books, owner, &mut worker.running, work, &none)
+    meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
+    let (owner, no_rejects) = (Owner::Worker(miner, open.name), Rejects::new());
+    series::record_work(draft, owner, &mut worker.running, work, &no_rejects)
 }
 
 /// Clamps work to `u64` for a meter, where saturation is acceptable.
-pub(super) fn metered(work: u128) -> u64 {
+pub(super) fn clamp_for_meter(work: u128) -> u64 {
     u64::try_from(work).unwrap_or(u64::MAX)
 }
 
@@ -75,39 +75,39 @@ pub(super) fn metered(work: u128) -> u64 {
 ///
 /// Only miners with accepted work get records, so filling the disk requires real work. The pool's
 /// counts are always updated.
-pub(super) fn report(books: &mut Draft<'_>, reports: &[WorkerReport]) -> Result<(), Stop> {
+pub(super) fn report(draft: &mut Draft<'_>, reports: &[WorkerReport]) -> Result<(), CommandError> {
     let mut pool = Rejects::new();
     for report in reports {
         let rejects = rejects(report);
         count(&mut pool, &rejects);
-        let is_named = match check_names(books, &report.miner, &report.worker) {
-            Err(Stop::Refused(_)) => false,
+        let has_valid_names = match check_names(draft, &report.miner, &report.worker) {
+            Err(CommandError::Rejected(_)) => false,
             checked => checked.map(|()| true)?,
         };
-        if is_named && (report.difficulty > 0 || !rejects.is_empty()) {
-            report_worker(books, report, &rejects)?;
+        if has_valid_names && (report.difficulty > 0 || !rejects.is_empty()) {
+            report_worker(draft, report, &rejects)?;
         }
     }
     if pool.is_empty() {
         return Ok(());
     }
-    let mut totals = books.get_or_default(&key::totals())?;
+    let mut totals = draft.get_or_default(&key::totals())?;
     count(&mut totals.rejects, &pool);
-    series::book(books, Owner::Pool, &mut totals.running, Work::default(), &pool)?;
-    books.put(key::totals(), &totals);
+    series::record_work(draft, Owner::Pool, &mut totals.running, Work::default(), &pool)?;
+    draft.put(key::totals(), &totals);
     Ok(())
 }
 
 fn report_worker(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     report: &WorkerReport,
     rejects: &Rejects,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let miner_key = key::miner(&report.miner);
-    let Some(mut miner) = books.get(&miner_key)? else {
+    let Some(mut miner) = draft.get(&miner_key)? else {
         return Ok(());
     };
-    let mut open = open_worker(books, &report.miner, &report.worker, &miner)?;
+    let mut open = open_worker(draft, &report.miner, &report.worker, &miner)?;
     let is_changed = open.is_new || !rejects.is_empty();
     let worker = &mut open.worker;
     if report.difficulty > 0 {
@@ -116,13 +116,13 @@ fn report_worker(
     if !rejects.is_empty() {
         count(&mut worker.rejects, rejects);
         let owner = Owner::Worker(miner.number, open.name);
-        series::book(books, owner, &mut worker.running, Work::default(), rejects)?;
+        series::record_work(draft, owner, &mut worker.running, Work::default(), rejects)?;
         let owner = Owner::Miner(miner.number);
-        series::book(books, owner, &mut miner.running, Work::default(), rejects)?;
+        series::record_work(draft, owner, &mut miner.running, Work::default(), rejects)?;
     }
-    close_worker(books, &report.miner, &mut miner, open);
+    close_worker(draft, &report.miner, &mut miner, open);
     if is_changed {
-        books.put(miner_key, &miner);
+        draft.put(miner_key, &miner);
     }
     Ok(())
 }

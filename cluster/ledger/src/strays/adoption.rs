@@ -9,19 +9,19 @@ use raftpool_proto::ledger as row;
 use row::audit::Change;
 use row::block::End;
 
-use crate::arithmetic::{add, take};
+use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::blocks::settlement::find_block;
 use crate::blocks::weights::{self, BLOCKS_KEPT};
 use crate::check::{check_address, check_hash, check_reason, hex, invalid};
 use crate::command::{AdoptBlock, Scheme, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::record::{each, wide_bytes};
+use crate::record::{each, encode_u128};
 use crate::settings::fee_bps;
 use crate::shares::score::network_difficulty;
 use crate::state::Direction;
-use crate::stop::Stop;
 use crate::{Outcome, Rejection, blocks, key};
 
 /// PPLNS weights that a stray block can borrow.
@@ -34,12 +34,12 @@ pub struct WeightsSource {
 }
 
 pub(crate) fn adopt(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &AdoptBlock,
-) -> Result<Outcome, Stop> {
-    check(books, settings, command)?;
-    let Some(stray) = books.get(&key::stray_block(&command.hash))? else {
+) -> Result<Outcome, CommandError> {
+    check(draft, settings, command)?;
+    let Some(stray) = draft.get(&key::stray_block(&command.hash))? else {
         return Err(Rejection::UnknownStrayBlock(hex(&command.hash)).into());
     };
     let mut block = row::Block {
@@ -47,26 +47,26 @@ pub(crate) fn adopt(
         height: stray.height,
         miner: command.miner.clone(),
         scheme: command.scheme,
-        network_difficulty: wide_bytes(network_difficulty(&command.network_difficulty)?),
+        network_difficulty: encode_u128(network_difficulty(&command.network_difficulty)?),
         expected_atomic: stray.amount_atomic,
         fee_bps: fee_bps(settings, command.scheme()),
         donation_bps: settings.donation_bps,
         mined_at_ms: command.mined_at_ms,
-        is_moved: books.journal.is_marking,
-        ..own_row(books, &stray.hash)?
+        is_moved: draft.journal.is_marking,
+        ..allocate_row(draft, &stray.hash)?
     };
     let total = match command.scheme() {
-        Scheme::Pplns => borrow_weights(books, command.weights_block_number, block.number)?,
+        Scheme::Pplns => borrow_weights(draft, command.weights_block_number, block.number)?,
         _ => 0,
     };
-    block.weights_total = wide_bytes(total);
-    blocks::store_maturing(books, &block)?;
+    block.weights_total = encode_u128(total);
+    blocks::store_maturing(draft, &block)?;
     let adopted = row::BlockConfirmed { hash: stray.hash, amount_atomic: stray.amount_atomic };
-    audit(books, &command.reason, Change::BlockAdopted(adopted))?;
+    audit(draft, &command.reason, Change::BlockAdopted(adopted))?;
     Ok(Outcome::Done)
 }
 
-fn check(books: &Draft<'_>, settings: &Settings, command: &AdoptBlock) -> Result<(), Stop> {
+fn check(draft: &Draft<'_>, settings: &Settings, command: &AdoptBlock) -> Result<(), CommandError> {
     check_hash("hash", &command.hash)?;
     check_reason(&command.reason)?;
     if command.mined_at_ms == 0 {
@@ -77,7 +77,7 @@ fn check(books: &Draft<'_>, settings: &Settings, command: &AdoptBlock) -> Result
         Scheme::Solo if command.miner == settings.pool_address => {
             Err(invalid("miner", "must not be the pool's own address").into())
         }
-        Scheme::Solo => check_address(books, "miner", &command.miner),
+        Scheme::Solo => check_address(draft, "miner", &command.miner),
         _ if command.miner.is_empty() => Ok(()),
         _ => Err(invalid("miner", "must be empty unless the scheme is solo").into()),
     }
@@ -85,15 +85,15 @@ fn check(books: &Draft<'_>, settings: &Settings, command: &AdoptBlock) -> Result
 
 /// Returns a row with a new block number, or the existing row of an orphaned block that has lost
 /// its weights.
-fn own_row(books: &mut Draft<'_>, hash: &[u8]) -> Result<row::Block, Stop> {
-    let mut block = match books.get(&key::block_number(hash))? {
-        Some(_) => find_block(books, hash)?,
+fn allocate_row(draft: &mut Draft<'_>, hash: &[u8]) -> Result<row::Block, CommandError> {
+    let mut block = match draft.get(&key::block_number(hash))? {
+        Some(_) => find_block(draft, hash)?,
         None => row::Block::default(),
     };
-    let now_ms = books.time_ms;
-    books.change(key::totals(), |totals| {
+    let now_ms = draft.time_ms;
+    draft.change(key::totals(), |totals| {
         if let Some(End::Orphaned(_)) = block.end.take() {
-            totals.blocks_orphaned = take(totals.blocks_orphaned, 1, "number of final blocks")?;
+            totals.blocks_orphaned = subtract(totals.blocks_orphaned, 1, "number of final blocks")?;
             block.is_reopened = true;
         } else {
             totals.blocks = add(totals.blocks, 1, "number of blocks")?;
@@ -102,15 +102,15 @@ fn own_row(books: &mut Draft<'_>, hash: &[u8]) -> Result<row::Block, Stop> {
         }
         Ok(())
     })?;
-    weights::forget(books, block.number)?;
+    weights::delete(draft, block.number)?;
     Ok(block)
 }
 
-fn borrow_weights(books: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, Stop> {
+fn borrow_weights(draft: &mut Draft<'_>, from: u64, to: u64) -> Result<u128, CommandError> {
     let total = match from {
-        0 if books.view().window_time_ms()?.is_none() => 0,
-        0 => weights::freeze(books, to, "")?,
-        from => weights::copy(books, from, to)?,
+        0 if draft.view().window_time_ms()?.is_none() => 0,
+        0 => weights::freeze(draft, to, "")?,
+        from => weights::copy(draft, from, to)?,
     };
     match total {
         0 => {
@@ -127,7 +127,7 @@ impl LedgerView<'_> {
     pub fn weights_nearest(&self, time_ms: u64) -> ViewResult<Option<WeightsSource>> {
         let source = |block_number, time_ms| WeightsSource { block_number, time_ms };
         let mut sources = Vec::from_iter(self.window_time_ms()?.map(|at| source(0, at)));
-        let mut left = BLOCKS_KEPT;
+        let mut remaining = BLOCKS_KEPT;
         let blocks = key::blocks_below(None);
         each(self.state, blocks, Direction::Descending, |_, block| {
             // Skip adopted blocks, whose weights date from a different time than their row.
@@ -139,8 +139,8 @@ impl LedgerView<'_> {
                 }
                 && weights::total(&block)? > 0;
             sources.extend(has_weights.then(|| source(block.number, block.found_at_ms)));
-            left -= 1;
-            Ok(match left == 0 || has_weights && block.found_at_ms <= time_ms {
+            remaining -= 1;
+            Ok(match remaining == 0 || has_weights && block.found_at_ms <= time_ms {
                 true => ControlFlow::Break(()),
                 false => ControlFlow::Continue(()),
             })

@@ -17,8 +17,8 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     })?;
     let head = scan.load(key::stray_blocks_head())?;
     scan.check_equal("L10", || "stray blocks".into(), head, found);
-    for (is_in_place, hash) in strays {
-        if !is_in_place {
+    for (has_correct_key, hash) in strays {
+        if !has_correct_key {
             scan.report("L10", "a stray block is stored under the wrong hash".into());
         }
         let reference = scan.load(key::block_number(&hash))?;

@@ -14,7 +14,7 @@ use crate::state::Direction;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct StrayCounts {
     /// Number of stored stray blocks.
-    pub kept: u64,
+    pub total: u64,
     /// Number of those that no operator has acknowledged.
     pub unacknowledged: u64,
 }
@@ -47,7 +47,7 @@ pub struct Acknowledgement {
 impl LedgerView<'_> {
     pub fn stray_counts(&self) -> Result<StrayCounts> {
         let head = self.load(key::stray_blocks_head())?.unwrap_or_default();
-        Ok(StrayCounts { kept: head.count, unacknowledged: head.unacknowledged })
+        Ok(StrayCounts { total: head.count, unacknowledged: head.unacknowledged })
     }
 
     pub fn stray_block(&self, hash: &[u8; 32]) -> Result<Option<StrayBlock>> {

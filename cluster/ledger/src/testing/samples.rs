@@ -90,7 +90,7 @@ pub fn move_funds(from: Account, to: Account, amount_atomic: u64) -> Body {
 }
 
 /// Creates a token for an address that is valid for any worker and never expires.
-pub fn make_token(miner: &str, token: &str) -> Body {
+pub fn create_token(miner: &str, token: &str) -> Body {
     Body::MakeToken(MakeToken {
         miner: miner.into(),
         token_hash: token_hash(token).to_vec(),

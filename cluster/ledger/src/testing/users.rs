@@ -82,14 +82,14 @@ pub fn follow_address(session: &str, miner: &str) -> Body {
 }
 
 /// Creates a group whose prefixes apply to every address.
-pub fn make_group(session: &str, id: u64, name: &str, prefixes: &[&str]) -> Body {
+pub fn create_group(session: &str, id: u64, name: &str, prefixes: &[&str]) -> Body {
     let prefix = |text: &&str| Prefix { miner: String::new(), text: (*text).into() };
     let group = Group { id, name: name.into(), prefixes: prefixes.iter().map(prefix).collect() };
     as_user(session, Change::MakeGroup(group))
 }
 
 /// Assigns workers to a group.
-pub fn place_workers(session: &str, group_id: u64, miner: &str, workers: &[&str]) -> Body {
+pub fn assign_workers(session: &str, group_id: u64, miner: &str, workers: &[&str]) -> Body {
     let id = |worker: &&str| WorkerId { miner: miner.into(), worker: (*worker).into() };
     let change = ChangeWorkers {
         workers: workers.iter().map(id).collect(),
@@ -125,7 +125,7 @@ pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
 }
 
 /// Enables or disables a notification kind for the whole account.
-pub fn switch_notices(session: &str, kind: NoticeKind, is_on: bool) -> Body {
+pub fn set_notifications(session: &str, kind: NoticeKind, is_on: bool) -> Body {
     let rule = NoticeRule { kind: kind.into(), is_on, ..NoticeRule::default() };
     let rules = SetNoticeRules { set: vec![rule], ..SetNoticeRules::default() };
     as_user(session, Change::SetNoticeRules(rules))

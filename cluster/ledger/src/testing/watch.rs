@@ -10,10 +10,10 @@ use crate::cluster::{ClusterEvent, Leadership};
 
 /// The state shared by all watchers of a cluster.
 pub(super) struct Watchers {
-    present: Mutex<Present>,
+    current: Mutex<WatchState>,
 }
 
-struct Present {
+struct WatchState {
     index: u64,
     leadership: Leadership,
     wakers: Vec<Waker>,
@@ -28,33 +28,33 @@ pub(super) struct Watch {
 
 impl Watchers {
     pub(super) fn new(index: u64, leadership: Leadership) -> Self {
-        Self { present: Mutex::new(Present { index, leadership, wakers: Vec::new() }) }
+        Self { current: Mutex::new(WatchState { index, leadership, wakers: Vec::new() }) }
     }
 
     pub(super) fn applied(&self, index: u64) {
-        let mut present = self.lock();
-        present.index = present.index.max(index);
-        wake(present);
+        let mut current = self.lock();
+        current.index = current.index.max(index);
+        wake(current);
     }
 
     pub(super) fn leadership(&self, leadership: Leadership) {
-        let mut present = self.lock();
-        present.leadership = leadership;
-        wake(present);
+        let mut current = self.lock();
+        current.leadership = leadership;
+        wake(current);
     }
 
     pub(super) fn subscribe(self: &Arc<Self>) -> Watch {
         Watch { watchers: Arc::clone(self), index: None, leadership: None }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Present> {
-        self.present.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, WatchState> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn wake(mut present: MutexGuard<'_, Present>) {
-    let wakers = std::mem::take(&mut present.wakers);
-    drop(present);
+fn wake(mut current: MutexGuard<'_, WatchState>) {
+    let wakers = std::mem::take(&mut current.wakers);
+    drop(current);
     for waker in wakers {
         waker.wake();
     }
@@ -68,17 +68,17 @@ impl Stream for Watch {
         context: &mut Context<'_>,
     ) -> Poll<Option<ClusterEvent>> {
         let watchers = Arc::clone(&self.watchers);
-        let mut present = watchers.lock();
-        if self.leadership != Some(present.leadership) {
-            self.leadership = Some(present.leadership);
-            return Poll::Ready(Some(ClusterEvent::Leadership(present.leadership)));
+        let mut current = watchers.lock();
+        if self.leadership != Some(current.leadership) {
+            self.leadership = Some(current.leadership);
+            return Poll::Ready(Some(ClusterEvent::Leadership(current.leadership)));
         }
-        if self.index != Some(present.index) {
-            self.index = Some(present.index);
-            return Poll::Ready(Some(ClusterEvent::Applied { index: present.index }));
+        if self.index != Some(current.index) {
+            self.index = Some(current.index);
+            return Poll::Ready(Some(ClusterEvent::Applied { index: current.index }));
         }
-        if !present.wakers.iter().any(|waker| waker.will_wake(context.waker())) {
-            present.wakers.push(context.waker().clone());
+        if !current.wakers.iter().any(|waker| waker.will_wake(context.waker())) {
+            current.wakers.push(context.waker().clone());
         }
         Poll::Pending
     }

@@ -19,7 +19,7 @@ pub struct Token {
     /// Expiry time, or `None` if the token never expires.
     pub expires_at_ms: Option<u64>,
     /// Ledger time of creation.
-    pub made_at_ms: u64,
+    pub created_at_ms: u64,
     pub author: String,
 }
 
@@ -45,7 +45,7 @@ pub struct TokenRule {
 
 /// The data needed to authorize workers for one address.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Gate {
+pub struct TokenPolicy {
     /// Whether workers must present a token.
     pub is_required: bool,
     /// The address's tokens, in ID order.
@@ -66,7 +66,7 @@ pub enum Admission {
 
 /// The reason why a worker is denied.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum TokenProblem {
+pub enum TokenError {
     /// A token is required, and none was given.
     #[error("this address requires a token: use one of its tokens as the password")]
     Missing,
@@ -80,7 +80,7 @@ pub enum TokenProblem {
     OtherWorker(String),
 }
 
-impl TokenProblem {
+impl TokenError {
     /// Returns the label used in metrics and logs.
     pub fn name(&self) -> &'static str {
         match self {
@@ -92,7 +92,7 @@ impl TokenProblem {
     }
 }
 
-impl Gate {
+impl TokenPolicy {
     /// Authorizes a worker, given the hash of the token that it presented, if any.
     ///
     /// A presented token must be valid even if none is required, because a revoked token must stop
@@ -102,29 +102,29 @@ impl Gate {
         worker: &str,
         token_hash: Option<&[u8; 32]>,
         now_ms: u64,
-    ) -> std::result::Result<Admission, TokenProblem> {
-        let Some(given) = token_hash else {
+    ) -> std::result::Result<Admission, TokenError> {
+        let Some(presented) = token_hash else {
             return match self.is_required {
-                true => Err(TokenProblem::Missing),
+                true => Err(TokenError::Missing),
                 false => Ok(Admission::Open),
             };
         };
-        let token = self.find(given).ok_or(TokenProblem::Unknown)?;
+        let token = self.find(presented).ok_or(TokenError::Unknown)?;
         if token.is_expired(now_ms) {
-            return Err(TokenProblem::Expired);
+            return Err(TokenError::Expired);
         }
         match &token.worker {
-            Some(only) if only != worker => Err(TokenProblem::OtherWorker(only.clone())),
+            Some(only) if only != worker => Err(TokenError::OtherWorker(only.clone())),
             _ => Ok(Admission::ByToken { expires_at_ms: token.expires_at_ms }),
         }
     }
 
     /// Finds a token in constant time, so that timing does not reveal how close a guess was.
-    fn find(&self, given: &[u8; 32]) -> Option<&Token> {
-        let given = blake3::Hash::from_bytes(*given);
+    fn find(&self, presented: &[u8; 32]) -> Option<&Token> {
+        let presented = blake3::Hash::from_bytes(*presented);
         let mut found = None;
         for token in &self.tokens {
-            if blake3::Hash::from_bytes(token.hash) == given {
+            if blake3::Hash::from_bytes(token.hash) == presented {
                 found = Some(token);
             }
         }
@@ -135,13 +135,13 @@ impl Gate {
 /// Token queries.
 impl LedgerView<'_> {
     /// Returns an address's token policy. An address without token configuration admits any worker.
-    pub fn gate(&self, address: &str) -> Result<Gate> {
+    pub fn token_policy(&self, address: &str) -> Result<TokenPolicy> {
         let Some(rule) = self.load(key::token_rule(address))? else {
-            return Ok(Gate::default());
+            return Ok(TokenPolicy::default());
         };
         let tokens =
             self.page(key::tokens_of(address), usize::MAX, |_, token| read_token(token))?;
-        Ok(Gate { is_required: rule.is_required, tokens })
+        Ok(TokenPolicy { is_required: rule.is_required, tokens })
     }
 
     /// Lists the addresses that have or require tokens, in address order, starting after `after`.
@@ -170,7 +170,7 @@ fn read_token(token: row::Token) -> Result<Token> {
         label: token.label,
         worker: (!token.worker.is_empty()).then_some(token.worker),
         expires_at_ms: (token.expires_at_ms > 0).then_some(token.expires_at_ms),
-        made_at_ms: token.made_at_ms,
+        created_at_ms: token.made_at_ms,
         author: token.author,
     })
 }
@@ -186,14 +186,14 @@ mod tests {
             label: String::new(),
             worker: worker.map(str::to_owned),
             expires_at_ms,
-            made_at_ms: 1,
+            created_at_ms: 1,
             author: "test".into(),
         }
     }
 
     #[test]
-    fn a_gate_opens_to_good_tokens_only() {
-        let mut gate = Gate {
+    fn only_valid_tokens_are_admitted() {
+        let mut token_policy = TokenPolicy {
             is_required: true,
             tokens: vec![
                 token(1, None, None),
@@ -202,25 +202,25 @@ mod tests {
             ],
         };
         let forever = Ok(Admission::ByToken { expires_at_ms: None });
-        assert_eq!(gate.admit("rig", None, 0), Err(TokenProblem::Missing));
-        assert_eq!(gate.admit("rig", Some(&[1; 32]), 0), forever);
-        assert_eq!(gate.admit("rig", Some(&[9; 32]), 0), Err(TokenProblem::Unknown));
-        let mut nearly = [1; 32];
-        nearly[31] = 0;
-        assert_eq!(gate.admit("rig", Some(&nearly), 0), Err(TokenProblem::Unknown));
-        assert_eq!(gate.admit("rig", Some(&[2; 32]), 0), forever);
+        assert_eq!(token_policy.admit("rig", None, 0), Err(TokenError::Missing));
+        assert_eq!(token_policy.admit("rig", Some(&[1; 32]), 0), forever);
+        assert_eq!(token_policy.admit("rig", Some(&[9; 32]), 0), Err(TokenError::Unknown));
+        let mut near_miss = [1; 32];
+        near_miss[31] = 0;
+        assert_eq!(token_policy.admit("rig", Some(&near_miss), 0), Err(TokenError::Unknown));
+        assert_eq!(token_policy.admit("rig", Some(&[2; 32]), 0), forever);
         assert_eq!(
-            gate.admit("other", Some(&[2; 32]), 0),
-            Err(TokenProblem::OtherWorker("rig".into()))
+            token_policy.admit("other", Some(&[2; 32]), 0),
+            Err(TokenError::OtherWorker("rig".into()))
         );
         let until = Ok(Admission::ByToken { expires_at_ms: Some(100) });
-        assert_eq!(gate.admit("rig", Some(&[3; 32]), 99), until);
-        assert_eq!(gate.admit("rig", Some(&[3; 32]), 100), Err(TokenProblem::Expired));
-        gate.is_required = false;
-        assert_eq!(gate.admit("rig", None, 0), Ok(Admission::Open));
+        assert_eq!(token_policy.admit("rig", Some(&[3; 32]), 99), until);
+        assert_eq!(token_policy.admit("rig", Some(&[3; 32]), 100), Err(TokenError::Expired));
+        token_policy.is_required = false;
+        assert_eq!(token_policy.admit("rig", None, 0), Ok(Admission::Open));
         assert_eq!(
-            gate.admit("rig", Some(&[9; 32]), 0),
-            Err(TokenProblem::Unknown),
+            token_policy.admit("rig", Some(&[9; 32]), 0),
+            Err(TokenError::Unknown),
             "what is given must be good"
         );
     }

@@ -13,11 +13,11 @@ use crate::command::{
     AddressProof, ChangeByOwner, CloseOwnerSession, CredentialKind, FollowAddress, SecurityEvent,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::payees;
-use crate::notices::{outbox, rules};
-use crate::stop::Stop;
-use crate::terms::check_known;
-use crate::version::has_security;
+use crate::miner_settings::check_known;
+use crate::notifications::{outbox, rules};
+use crate::version::has_security_rules;
 use crate::{Rejection, UserRejection, groups, key, owners, quota};
 
 /// Maximum number of addresses per user.
@@ -41,16 +41,16 @@ pub(crate) fn follows_in(user: &User, coin: CoinId, miner: &str) -> bool {
 }
 
 /// Returns the coin of a followed address, or the command's coin for any other address.
-pub(crate) fn coin_of(books: &Draft<'_>, user: &User, miner: &str) -> CoinId {
-    followed(user, miner).map_or(books.coin.id, |address| CoinId::new(address.coin))
+pub(crate) fn coin_of(draft: &Draft<'_>, user: &User, miner: &str) -> CoinId {
+    followed(user, miner).map_or(draft.coin.id, |address| CoinId::new(address.coin))
 }
 
 /// Rejects an address that users follow in another coin, so that a proof or an ownership in one coin
 /// never counts in another.
-pub(crate) fn check_coin(books: &Draft<'_>, miner: &str) -> Result<(), Stop> {
-    let follower = books.view().users_in(key::followers(miner), 1)?.pop();
-    let is_of_coin = follower.is_none_or(|user| follows_in(&user, books.coin.id, miner));
-    Ok(require(is_of_coin, "miner", "belongs to another coin")?)
+pub(crate) fn check_coin(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    let follower = draft.view().users_in(key::followers(miner), 1)?.pop();
+    let is_same_coin = follower.is_none_or(|user| follows_in(&user, draft.coin.id, miner));
+    Ok(require(is_same_coin, "miner", "belongs to another coin")?)
 }
 
 pub(crate) fn owns(user: &User, miner: &str) -> bool {
@@ -62,30 +62,34 @@ pub(crate) fn check_followed(user: &User, miner: &str) -> Result<(), UserRejecti
 }
 
 pub(super) fn follow(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     user: &mut User,
     command: &FollowAddress,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let FollowAddress { miner, label } = command;
     check_label("label", label)?;
     if followed(user, miner).is_none() {
-        check_known(books, miner)?;
-        check_coin(books, miner)?;
-        let what = "accounts that track an address without verified ownership";
-        check_count(what, mere_followers(books, miner)? + 1, FOLLOWERS_MAX)?;
+        check_known(draft, miner)?;
+        check_coin(draft, miner)?;
+        let description = "accounts that track an address without verified ownership";
+        check_count(description, non_owner_followers(draft, miner)? + 1, FOLLOWERS_MAX)?;
     }
-    entry(books, user, miner)?.label.clone_from(label);
+    entry(draft, user, miner)?.label.clone_from(label);
     Ok(())
 }
 
-pub(super) fn unfollow(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+pub(super) fn unfollow(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     check_followed(user, miner)?;
     if owns(user, miner) {
-        let coin = coin_of(books, user, miner);
-        securing::forget_expired(user, books.time_ms);
-        if securing::check_wallet(user, miner, books.time_ms).is_ok()
+        let coin = coin_of(draft, user, miner);
+        securing::remove_expired(user, draft.time_ms);
+        if securing::check_wallet(user, miner, draft.time_ms).is_ok()
             && !user.former_addresses.iter().any(|it| it.miner == miner)
-            && let Some(until_ms) = Subject::Ownership.effective_at_ms(books, user)?
+            && let Some(until_ms) = Subject::Ownership.effective_at_ms(draft, user)?
         {
             user.former_addresses.push(FormerAddress {
                 miner: miner.to_owned(),
@@ -93,139 +97,153 @@ pub(super) fn unfollow(books: &mut Draft<'_>, user: &mut User, miner: &str) -> R
                 coin: coin.field(),
             });
         }
-        let fact = policy::fact_of(SecurityEvent::OwnershipGivenUp, coin, miner, None);
-        policy::report(books, user, fact)?;
+        let payload =
+            policy::address_security_payload(SecurityEvent::OwnershipGivenUp, coin, miner, None);
+        policy::report(draft, user, payload)?;
     }
-    remove(books, user, miner)
+    remove(draft, user, miner)
 }
 
 /// Removes an address and all of the user's data that refers to it.
-pub(super) fn remove(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
-    let coin = coin_of(books, user, miner);
+pub(super) fn remove(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
+    let coin = coin_of(ledger, user, miner);
     user.addresses.retain(|each| each.miner != miner);
-    books.in_coin(coin, |draft| payees::forget_address(draft, user, miner))?;
-    groups::forget_address(books, user, miner)?;
-    rules::forget(books, user.id, |rule| rule.miner == miner)
+    ledger.in_coin(coin, |draft| payees::remove_address(draft, user, miner))?;
+    groups::remove_address(ledger, user, miner)?;
+    rules::remove_matching(ledger, user.id, |rule| rule.miner == miner)
 }
 
-pub(super) fn own(
-    books: &mut Draft<'_>,
+pub(super) fn claim_ownership(
+    draft: &mut Draft<'_>,
     user: &mut User,
     proof: &AddressProof,
     session_id: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let miner = &proof.miner;
-    match use_proof(books, proof) {
+    match use_proof(draft, proof) {
         // A retry after a lost response.
-        Ok(()) | Err(Stop::Refused(_)) if owns(user, miner) => return Ok(()),
+        Ok(()) | Err(CommandError::Rejected(_)) if owns(user, miner) => return Ok(()),
         used => used?,
     }
-    let needs_no_place = followed(user, miner).is_some();
-    disown(books, miner, SecurityEvent::OwnershipLost, needs_no_place)?;
-    let effective_at_ms = Subject::Ownership.effective_at_ms(books, user)?;
-    let address = entry(books, user, miner)?;
+    let is_follower_count_unchanged = followed(user, miner).is_some();
+    disown(draft, miner, SecurityEvent::OwnershipLost, is_follower_count_unchanged)?;
+    let effective_at_ms = Subject::Ownership.effective_at_ms(draft, user)?;
+    let address = entry(draft, user, miner)?;
     address.is_owned = true;
     address.pending = effective_at_ms.map(|until_ms| Pending { until_ms, session_id });
-    let fact =
-        policy::fact_of(SecurityEvent::OwnershipGained, books.coin.id, miner, effective_at_ms);
-    policy::report(books, user, fact)
+    let payload = policy::address_security_payload(
+        SecurityEvent::OwnershipGained,
+        draft.coin.id,
+        miner,
+        effective_at_ms,
+    );
+    policy::report(draft, user, payload)
 }
 
 /// Revokes ownership of an address on its wallet's authority. The former owner keeps following it
 /// if the follower limit allows.
 pub(crate) fn disown(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     event: SecurityEvent,
-    needs_no_place: bool,
-) -> Result<(), Stop> {
-    let Some(mut former) = books.view().owning_user(miner)? else {
+    is_follower_count_unchanged: bool,
+) -> Result<(), CommandError> {
+    let Some(mut former) = draft.view().owning_user(miner)? else {
         return Ok(());
     };
-    let fact = policy::fact_of(event, books.coin.id, miner, None);
-    outbox::tell(books, &former, fact)?;
+    let payload = policy::address_security_payload(event, draft.coin.id, miner, None);
+    outbox::notify_user(draft, &former, payload)?;
     former.former_addresses.retain(|it| it.miner != miner);
-    if needs_no_place || mere_followers(books, miner)? < FOLLOWERS_MAX {
-        let address = entry(books, &mut former, miner)?;
+    if is_follower_count_unchanged || non_owner_followers(draft, miner)? < FOLLOWERS_MAX {
+        let address = entry(draft, &mut former, miner)?;
         (address.is_owned, address.pending) = (false, None);
         address.destination = None;
     } else {
-        remove(books, &mut former, miner)?;
+        remove(draft, &mut former, miner)?;
     }
-    store::save(books, &former)
+    store::save(draft, &former)
 }
 
 /// Restores ownership of a relinquished address. Evicts a followed address if the list is full,
 /// because an intruder may have filled it.
-pub(super) fn restore(books: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+pub(super) fn restore(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     if followed(user, miner).is_none() && user.addresses.len() >= ADDRESSES_MAX {
         let Some(newest) = user.addresses.iter().rfind(|it| !it.is_owned).cloned() else {
             return Ok(());
         };
-        remove(books, user, &newest.miner)?;
+        remove(draft, user, &newest.miner)?;
     }
-    let address = entry(books, user, miner)?;
+    let address = entry(draft, user, miner)?;
     (address.is_owned, address.pending) = (true, None);
     Ok(())
 }
 
 /// Consumes an ownership proof by closing its owner session. Rejects the command if the session is
 /// not open.
-pub(super) fn use_proof(books: &mut Draft<'_>, proof: &AddressProof) -> Result<(), Stop> {
-    check_coin(books, &proof.miner)?;
+pub(super) fn use_proof(draft: &mut Draft<'_>, proof: &AddressProof) -> Result<(), CommandError> {
+    check_coin(draft, &proof.miner)?;
     let close = CloseOwnerSession {
         miner: proof.miner.clone(),
         session_hash: proof.owner_session_hash.clone(),
     };
-    owners::close(books, &close).map(drop)
+    owners::close(draft, &close).map(drop)
 }
 
 /// Checks that the session belongs to the address's owner, and counts the change against the quota.
-pub(crate) fn count_owners_change(
-    books: &mut Draft<'_>,
+pub(crate) fn authorize_owner_change(
+    draft: &mut Draft<'_>,
     command: &ChangeByOwner,
-) -> Result<(), Stop> {
-    match credentials::bearer(books, &command.session_hash) {
+) -> Result<(), CommandError> {
+    match credentials::bearer(draft, &command.session_hash) {
         Ok((user, session))
             if session.kind() == CredentialKind::Session
                 && owns(&user, &command.miner)
                 && !command.evicts_account =>
         {
-            let is_sensitive = Subject::of_terms(command).is_some() && has_security(books)?;
-            if is_sensitive && !credentials::is_stepped_up(&session, books.time_ms) {
+            let is_sensitive =
+                Subject::of_owner_change(command).is_some() && has_security_rules(draft)?;
+            if is_sensitive && !credentials::is_stepped_up(&session, draft.time_ms) {
                 return Err(UserRejection::StepUpNeeded.into());
             }
-            books.author_id = user.id;
-            quota::OWNERS_CHANGES.take(books, &user.id.to_be_bytes())?;
-            store::save(books, &user)
+            draft.author_id = user.id;
+            quota::ADDRESS_CHANGES.take(draft, &user.id.to_be_bytes())?;
+            store::save(draft, &user)
         }
-        Ok(_) | Err(Stop::Refused(_)) => Err(Rejection::OwnerSessionOver.into()),
+        Ok(_) | Err(CommandError::Rejected(_)) => Err(Rejection::OwnerSessionExpired.into()),
         Err(fatal) => Err(fatal),
     }
 }
 
-fn mere_followers(books: &Draft<'_>, miner: &str) -> Result<usize, Stop> {
-    let owners = usize::from(books.get(&key::owning_user(miner))?.is_some());
-    Ok(books.view().followers(miner)?.len().saturating_sub(owners))
+fn non_owner_followers(draft: &Draft<'_>, miner: &str) -> Result<usize, CommandError> {
+    let owners = usize::from(draft.get(&key::owning_user(miner))?.is_some());
+    Ok(draft.view().followers(miner)?.len().saturating_sub(owners))
 }
 
 /// Returns the user's entry for an address, inserting it if needed.
 fn entry<'u>(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     user: &'u mut User,
     miner: &str,
-) -> Result<&'u mut FollowedAddress, Stop> {
+) -> Result<&'u mut FollowedAddress, CommandError> {
     let addresses = &mut user.addresses;
-    let place = addresses.iter().position(|each| each.miner == miner);
-    let place = place.unwrap_or(addresses.len());
-    if place == addresses.len() {
-        check_count("addresses per account", place + 1, ADDRESSES_MAX)?;
+    let position = addresses.iter().position(|each| each.miner == miner);
+    let position = position.unwrap_or(addresses.len());
+    if position == addresses.len() {
+        check_count("addresses per account", position + 1, ADDRESSES_MAX)?;
         addresses.push(FollowedAddress {
             miner: miner.to_owned(),
-            since_ms: books.time_ms,
-            coin: books.coin.id.field(),
+            since_ms: draft.time_ms,
+            coin: draft.coin.id.field(),
             ..FollowedAddress::default()
         });
     }
-    Ok(&mut addresses[place])
+    Ok(&mut addresses[position])
 }

@@ -9,24 +9,24 @@ pub const LABEL_BYTES_MAX: usize = 64;
 pub const SEALED_BYTES_MAX: usize = 4_096;
 
 /// Trims and lowercases a user name, and validates the result.
-pub fn user_name(typed: &str) -> Result<String, Rejection> {
-    let name = typed.trim().to_ascii_lowercase();
+pub fn normalize_user_name(input: &str) -> Result<String, Rejection> {
+    let name = input.trim().to_ascii_lowercase();
     check_name(&name)?;
     Ok(name)
 }
 
 pub(crate) fn check_name(name: &str) -> Result<(), Rejection> {
-    let is_letter = |each: char| each.is_ascii_lowercase() || each.is_ascii_digit();
-    let is_good = (3..=32).contains(&name.len())
-        && name.starts_with(is_letter)
-        && name.chars().all(|each| is_letter(each) || "._-".contains(each));
+    let is_alphanumeric = |each: char| each.is_ascii_lowercase() || each.is_ascii_digit();
+    let is_valid = (3..=32).contains(&name.len())
+        && name.starts_with(is_alphanumeric)
+        && name.chars().all(|each| is_alphanumeric(each) || "._-".contains(each));
     let problem = "must be 3 to 32 characters from a-z, 0-9, '.', '_' and '-', starting with a \
         letter or digit";
-    require(is_good, "name", problem)
+    require(is_valid, "name", problem)
 }
 
-pub(crate) fn require(is_good: bool, field: &'static str, problem: &str) -> Result<(), Rejection> {
-    is_good.then_some(()).ok_or_else(|| invalid(field, problem))
+pub(crate) fn require(is_valid: bool, field: &'static str, problem: &str) -> Result<(), Rejection> {
+    is_valid.then_some(()).ok_or_else(|| invalid(field, problem))
 }
 
 pub(crate) fn check_id(field: &'static str, id: u64) -> Result<(), Rejection> {

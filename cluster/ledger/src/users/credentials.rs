@@ -8,8 +8,8 @@ use super::policy;
 use crate::check::check_hash;
 use crate::command::{CredentialKind, NewCredential, Role, SecurityEvent};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::quota::{DAY_MS, HOUR_MS};
-use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::tokens::TOKEN_ENDING_BYTES_MAX;
 use crate::{UserRejection, key};
@@ -56,12 +56,12 @@ pub(crate) fn is_session(credential: &Credential) -> bool {
 
 /// Authenticates a command's sender and records the use in the returned user. The caller saves the
 /// user.
-pub(crate) fn bearer(books: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential), Stop> {
-    let found = books.view().authenticate(hash, books.time_ms)?;
-    let (mut user, credential) = found.ok_or(UserRejection::SessionOver)?;
-    user.active_at_ms = books.time_ms;
+pub(crate) fn bearer(draft: &Draft<'_>, hash: &[u8]) -> Result<(User, Credential), CommandError> {
+    let found = draft.view().authenticate(hash, draft.time_ms)?;
+    let (mut user, credential) = found.ok_or(UserRejection::SessionExpired)?;
+    user.active_at_ms = draft.time_ms;
     for each in user.credentials.iter_mut().filter(|each| each.hash == hash) {
-        each.used_at_ms = books.time_ms;
+        each.used_at_ms = draft.time_ms;
     }
     Ok((user, credential))
 }
@@ -72,66 +72,70 @@ pub(crate) fn end_sessions(user: &mut User, kept: Option<u64>) {
 }
 
 pub(super) fn open_session(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     user: &mut User,
     new: &NewCredential,
-) -> Result<(), Stop> {
-    let mut session = checked(books, user, new)?;
+) -> Result<(), CommandError> {
+    let mut session = new_record(draft, user, new)?;
     require(is_session(&session), "kind", "must be a session")?;
     require(new.expires_at_ms > 0, "expires_at_ms", "is required for a session")?;
-    let life_ms = match (new.kind(), user.role()) {
+    let lifetime_ms = match (new.kind(), user.role()) {
         (CredentialKind::PanelSession, Role::None) => {
             return Err(UserRejection::RoleNeeded(Role::Viewer).into());
         }
         (CredentialKind::PanelSession, _) => PANEL_SESSION_TIME_MAX_MS,
         _ => SESSION_TIME_MAX_MS,
     };
-    session.expires_at_ms = new.expires_at_ms.min(books.time_ms.saturating_add(life_ms));
-    session.proved_at_ms = books.time_ms;
-    let same = || user.credentials.iter().filter(|each| each.kind == new.kind);
-    if same().count() >= SESSIONS_MAX {
-        let idlest = same().min_by_key(|each| each.used_at_ms).map(|each| each.id);
-        user.credentials.retain(|each| Some(each.id) != idlest);
+    session.expires_at_ms = new.expires_at_ms.min(draft.time_ms.saturating_add(lifetime_ms));
+    session.proved_at_ms = draft.time_ms;
+    let same_kind = || user.credentials.iter().filter(|each| each.kind == new.kind);
+    if same_kind().count() >= SESSIONS_MAX {
+        let least_recent = same_kind().min_by_key(|each| each.used_at_ms).map(|each| each.id);
+        user.credentials.retain(|each| Some(each.id) != least_recent);
     }
     user.credentials.push(session);
-    policy::count_session(books, user)
+    policy::count_session(draft, user)
 }
 
 /// Creates an API token or a read-only link.
-pub(super) fn make(
-    books: &mut Draft<'_>,
+pub(super) fn create(
+    draft: &mut Draft<'_>,
     user: &mut User,
     new: &NewCredential,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let is_link = new.kind() == CredentialKind::ReadLink;
     require(is_link || new.kind() == CredentialKind::ApiToken, "kind", "must be a token or link")?;
-    if has(user, new) {
+    if is_stored(user, new) {
         return Ok(());
     }
-    let mut credential = checked(books, user, new)?;
+    let mut credential = new_record(draft, user, new)?;
     credential.is_read_only |= is_link;
     user.credentials.push(credential);
-    let same = user.credentials.iter().filter(|each| each.kind == new.kind);
+    let same_kind = user.credentials.iter().filter(|each| each.kind == new.kind);
     let (what, event) = match is_link {
         true => ("links", SecurityEvent::LinkCreated),
         false => ("API tokens", SecurityEvent::TokenCreated),
     };
-    check_count(what, same.count(), TOKENS_MAX)?;
-    policy::report(books, user, policy::fact(event))
+    check_count(what, same_kind.count(), TOKENS_MAX)?;
+    policy::report(draft, user, policy::security_payload(event))
 }
 
 /// Returns whether the credential already exists, as on a retry after a lost response.
-pub(super) fn has(user: &User, new: &NewCredential) -> bool {
+pub(super) fn is_stored(user: &User, new: &NewCredential) -> bool {
     user.credentials.iter().any(|each| each.hash == new.hash && each.kind == new.kind)
 }
 
 /// Validates a new credential and builds its record. Also removes the user's expired credentials.
-fn checked(books: &Draft<'_>, user: &mut User, new: &NewCredential) -> Result<Credential, Stop> {
-    let now_ms = books.time_ms;
+fn new_record(
+    draft: &Draft<'_>,
+    user: &mut User,
+    new: &NewCredential,
+) -> Result<Credential, CommandError> {
+    let now_ms = draft.time_ms;
     check_hash("hash", &new.hash)?;
     check_label("label", &new.label)?;
-    let is_ending = new.ending.len() <= TOKEN_ENDING_BYTES_MAX && is_plain(&new.ending);
-    require(is_ending, "ending", "must be at most 4 bytes of plain text")?;
+    let is_valid_ending = new.ending.len() <= TOKEN_ENDING_BYTES_MAX && is_plain(&new.ending);
+    require(is_valid_ending, "ending", "must be at most 4 bytes of plain text")?;
     require(
         new.expires_at_ms == 0 || new.expires_at_ms > now_ms,
         "expires_at_ms",
@@ -142,7 +146,7 @@ fn checked(books: &Draft<'_>, user: &mut User, new: &NewCredential) -> Result<Cr
     }
     let id = credential_id(&new.hash);
     user.credentials.retain(|each| is_open(each, now_ms));
-    if books.get(&key::credential(&new.hash))?.is_some()
+    if draft.get(&key::credential(&new.hash))?.is_some()
         || user.credentials.iter().any(|each| each.id == id)
     {
         return Err(UserRejection::Exists("credential").into());

@@ -10,10 +10,10 @@ use raftpool_proto::ledger::{Lock, SourceLock, User};
 use super::store;
 use crate::command::{GuessSource, NoteFailedLogIn, SecurityEvent};
 use crate::draft::Draft;
-use crate::notices::outbox::warn;
+use crate::error::CommandError;
+use crate::notifications::outbox::warn;
 use crate::quota::{HOUR_MS, LOCK_WARNINGS};
-use crate::stop::Stop;
-use crate::version::has_security;
+use crate::version::has_security_rules;
 use crate::{Outcome, UserRejection};
 
 /// Number of failures allowed without a delay.
@@ -39,7 +39,7 @@ pub fn password_locked_until_ms(
     let Some(source) = source else {
         return locked_until_ms(user.password_lock, now_ms);
     };
-    let source = Some(counted_as(user, source, now_ms));
+    let source = Some(effective_source(user, source, now_ms));
     let own = user.password_locks.iter().find(|it| it.source == source)?;
     locked_until_ms(own.lock, now_ms)
 }
@@ -53,15 +53,15 @@ pub fn code_locked_until_ms(user: &User, source: Option<GuessSource>, now_ms: u6
 }
 
 /// Returns when the last of a user's active locks ends, across all sources.
-pub fn is_locked_until_ms(user: &User, now_ms: u64) -> Option<u64> {
-    let of_sources = user.password_locks.iter().map(|it| it.lock);
-    let all = of_sources.chain([user.password_lock, user.code_lock, user.panel_code_lock]);
+pub fn latest_lock_end_ms(user: &User, now_ms: u64) -> Option<u64> {
+    let source_locks = user.password_locks.iter().map(|it| it.lock);
+    let all = source_locks.chain([user.password_lock, user.code_lock, user.panel_code_lock]);
     all.filter_map(|lock| locked_until_ms(lock, now_ms)).max()
 }
 
 /// Handles a correct password. Rejects it while the source is locked, and otherwise clears the
 /// source's failures.
-pub(super) fn pass_password(
+pub(super) fn accept_password(
     user: &mut User,
     source: Option<GuessSource>,
     now_ms: u64,
@@ -77,7 +77,7 @@ pub(super) fn pass_password(
 }
 
 /// Like [`accept_password`], for a correct code.
-pub(super) fn pass_code(
+pub(super) fn accept_code(
     user: &mut User,
     source: Option<GuessSource>,
     now_ms: u64,
@@ -86,7 +86,7 @@ pub(super) fn pass_code(
 }
 
 /// Records the source of a successful login.
-pub(super) fn remember(user: &mut User, source: Option<GuessSource>) {
+pub(super) fn remember_source(user: &mut User, source: Option<GuessSource>) {
     if let Some(GuessSource { id, .. }) = source {
         user.known_sources.retain(|known| *known != id);
         user.known_sources.push(id);
@@ -101,30 +101,31 @@ pub(crate) fn clear_passwords(user: &mut User) {
     user.password_locks.clear();
 }
 
-pub(crate) fn note_failure(
-    books: &mut Draft<'_>,
+pub(crate) fn record_failure(
+    draft: &mut Draft<'_>,
     command: &NoteFailedLogIn,
-) -> Result<Outcome, Stop> {
-    let now_ms = books.time_ms;
-    let mut user = store::find(books, command.user_id)?;
-    let is_alarming = if command.is_code {
+) -> Result<Outcome, CommandError> {
+    let now_ms = draft.time_ms;
+    let mut user = store::find(draft, command.user_id)?;
+    let should_warn = if command.is_code {
         let lock = code_lock(&mut user, command.source);
-        fail(lock, now_ms, CODE_DELAY_MAX_MS)?.failures == FREE_FAILURES + 1
+        count_failure(lock, now_ms, CODE_DELAY_MAX_MS)?.failures == FREE_FAILURES + 1
     } else {
         let lock = password_lock(&mut user, command.source, now_ms);
-        lock.take_if(|lock| is_over(lock, now_ms));
-        let lock = fail(lock, now_ms, PASSWORD_DELAY_MAX_MS)?;
+        lock.take_if(|lock| is_expired(lock, now_ms));
+        let lock = count_failure(lock, now_ms, PASSWORD_DELAY_MAX_MS)?;
         let is_last = lock.failures == PASSWORD_FAILURES_MAX;
         if is_last {
             lock.until_ms = now_ms.saturating_add(PASSWORD_LOCK_MS);
         }
         // Unauthenticated attackers must not exhaust the daily quota of security notifications.
         is_last
-            && (!has_security(books)? || LOCK_WARNINGS.try_take(books, &user.id.to_be_bytes())?)
+            && (!has_security_rules(draft)?
+                || LOCK_WARNINGS.try_take(draft, &user.id.to_be_bytes())?)
     };
-    store::save(books, &user)?;
-    if is_alarming {
-        warn(books, &user, SecurityEvent::Locked)?;
+    store::save(draft, &user)?;
+    if should_warn {
+        warn(draft, &user, SecurityEvent::Locked)?;
     }
     Ok(Outcome::Done)
 }
@@ -133,18 +134,18 @@ fn locked_until_ms(lock: Option<Lock>, now_ms: u64) -> Option<u64> {
     lock.map(|lock| lock.until_ms).filter(|until_ms| *until_ms > now_ms)
 }
 
-fn is_over(lock: &Lock, now_ms: u64) -> bool {
+fn is_expired(lock: &Lock, now_ms: u64) -> bool {
     let is_old = now_ms.saturating_sub(lock.since_ms) >= HOUR_MS;
     lock.until_ms <= now_ms && (is_old || lock.failures >= PASSWORD_FAILURES_MAX)
 }
 
 fn is_live(entry: &SourceLock, now_ms: u64) -> bool {
-    entry.lock.is_some_and(|lock| !is_over(&lock, now_ms))
+    entry.lock.is_some_and(|lock| !is_expired(&lock, now_ms))
 }
 
 /// Returns the source itself, or the shared source that represents all further unknown sources on
 /// its listener.
-fn counted_as(user: &User, source: GuessSource, now_ms: u64) -> GuessSource {
+fn effective_source(user: &User, source: GuessSource, now_ms: u64) -> GuessSource {
     let live = user.password_locks.iter().filter(|it| is_live(it, now_ms));
     let guessing = live.filter_map(|it| it.source);
     let guessing: Vec<_> = guessing.filter(|it| it.is_panel == source.is_panel).collect();
@@ -159,15 +160,15 @@ fn password_lock(user: &mut User, source: Option<GuessSource>, now_ms: u64) -> &
     let Some(source) = source else {
         return &mut user.password_lock;
     };
-    let source = Some(counted_as(user, source, now_ms));
+    let source = Some(effective_source(user, source, now_ms));
     let locks = &mut user.password_locks;
     locks.retain(|it| is_live(it, now_ms));
-    let place = locks.iter().position(|it| it.source == source);
-    let place = place.unwrap_or_else(|| {
+    let position = locks.iter().position(|it| it.source == source);
+    let position = position.unwrap_or_else(|| {
         locks.push(SourceLock { source, lock: None });
         locks.len() - 1
     });
-    &mut locks[place].lock
+    &mut locks[position].lock
 }
 
 fn code_lock(user: &mut User, source: Option<GuessSource>) -> &mut Option<Lock> {
@@ -178,7 +179,7 @@ fn code_lock(user: &mut User, source: Option<GuessSource>) -> &mut Option<Lock> 
 }
 
 /// Counts a failure. After the free failures, the delay starts at one second and doubles each time.
-fn fail(
+fn count_failure(
     lock: &mut Option<Lock>,
     now_ms: u64,
     delay_max_ms: u64,

@@ -12,10 +12,10 @@ use crate::coin::CoinId;
 use crate::command::by_user::Change;
 use crate::command::{ChangeByOwner, Fact, NoticeKind, SecurityEvent};
 use crate::draft::Draft;
-use crate::notices::outbox::tell;
+use crate::error::CommandError;
+use crate::notifications::outbox::notify_user;
 use crate::quota::HOUR_MS;
-use crate::stop::Stop;
-use crate::version::{has_security, is_finalized};
+use crate::version::{has_security_rules, is_finalized};
 
 /// Waiting period for a new recovery method or payee, and the time for which a removed recovery
 /// method still works.
@@ -34,7 +34,7 @@ pub(crate) enum Subject {
     /// API tokens and read-only links.
     Tokens,
     /// Threshold, scheme, mining tokens and referrer of an owned address.
-    Terms,
+    MinerSettings,
     Deletion,
 }
 
@@ -52,17 +52,17 @@ impl Subject {
         let (is_delayed, is_counted) = match self {
             Self::Password | Self::Deletion => (false, false),
             Self::SecondFactors | Self::Contacts | Self::Ownership | Self::Payee => (true, true),
-            Self::Tokens | Self::Terms => (false, true),
+            Self::Tokens | Self::MinerSettings => (false, true),
         };
         Rule { is_delayed, is_counted }
     }
 
     /// Returns the subject of a user's change, or `None` if it is not sensitive.
     pub(super) fn of(
-        books: &Draft<'_>,
+        draft: &Draft<'_>,
         user: &User,
         change: &Change,
-    ) -> Result<Option<Self>, Stop> {
+    ) -> Result<Option<Self>, CommandError> {
         Ok(Some(match change {
             Change::SetPassword(_) | Change::SecureAccount(_) | Change::SecureAndRemove(_) => {
                 Self::Password
@@ -73,17 +73,17 @@ impl Subject {
             | Change::AddPasskey(_)
             | Change::RemovePasskey(_) => Self::SecondFactors,
             Change::AddContact(_) | Change::RemoveContact(_) => Self::Contacts,
-            Change::ChangeContact(wanted) if !wanted.is_on && has_security(books)? => {
-                let contacts = books.view().notice_settings(user.id)?.contacts;
-                let contact = contacts.iter().find(|it| it.id == wanted.contact_id);
+            Change::ChangeContact(requested) if !requested.is_on && has_security_rules(draft)? => {
+                let contacts = draft.view().notification_settings(user.id)?.contacts;
+                let contact = contacts.iter().find(|it| it.id == requested.contact_id);
                 let is_on = contact.is_some_and(|it| it.state() == ContactState::On);
                 return Ok(is_on.then_some(Self::Contacts));
             }
             Change::OwnAddress(_) => Self::Ownership,
             Change::UnfollowAddress(miner) if owns(user, miner) => Self::Ownership,
-            Change::UnfollowAddress(miner) if has_security(books)? => {
-                let coin = coin_of(books, user, miner);
-                let referrer = books.view().in_coin(coin, |view| view.referrer(user.id))?;
+            Change::UnfollowAddress(miner) if has_security_rules(draft)? => {
+                let coin = coin_of(draft, user, miner);
+                let referrer = draft.view().in_coin(coin, |view| view.referrer(user.id))?;
                 let referrer = referrer.unwrap_or_default();
                 let is_payee = [referrer.payee, referrer.next_payee].contains(miner);
                 return Ok(is_payee.then_some(Self::Payee));
@@ -96,26 +96,26 @@ impl Subject {
     }
 
     /// Like [`Self::of`], for a change to an owned address.
-    pub(crate) fn of_terms(change: &ChangeByOwner) -> Option<Self> {
-        (change.payout_threshold_atomic.is_some() || changes_other_terms(change))
-            .then_some(Self::Terms)
+    pub(crate) fn of_owner_change(change: &ChangeByOwner) -> Option<Self> {
+        (change.payout_threshold_atomic.is_some() || changes_other_settings(change))
+            .then_some(Self::MinerSettings)
     }
 
     /// Returns when a change made now takes full effect, or `None` if it does so immediately.
     pub(crate) fn effective_at_ms(
         self,
-        books: &Draft<'_>,
+        draft: &Draft<'_>,
         user: &User,
-    ) -> Result<Option<u64>, Stop> {
+    ) -> Result<Option<u64>, CommandError> {
         let waits =
-            self.rule().is_delayed && has_security(books)? && !is_being_set_up(books, user)?;
-        Ok(waits.then(|| books.time_ms.saturating_add(DELAY_MS)))
+            self.rule().is_delayed && has_security_rules(draft)? && !is_being_set_up(draft, user)?;
+        Ok(waits.then(|| draft.time_ms.saturating_add(DELAY_MS)))
     }
 }
 
 /// Returns whether a change affects sensitive settings other than the threshold, which has its own
 /// notification.
-pub(crate) fn changes_other_terms(change: &ChangeByOwner) -> bool {
+pub(crate) fn changes_other_settings(change: &ChangeByOwner) -> bool {
     change.scheme.is_some()
         || change.is_token_required.is_some()
         || change.token.is_some()
@@ -124,7 +124,7 @@ pub(crate) fn changes_other_terms(change: &ChangeByOwner) -> bool {
 }
 
 /// Counts a new session towards the end of the account's setup.
-pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), Stop> {
+pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     let is_new = ledger.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS;
     if is_new && user.sessions_opened < 2 && is_finalized(ledger, ACCESS_VERSION)? {
         user.sessions_opened += 1;
@@ -136,10 +136,10 @@ pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), S
 ///
 /// There is no contact to notify yet, so a delay would only leave a new user without a recovery
 /// method. A second session ends the setup, because it may belong to an intruder.
-fn is_being_set_up(books: &Draft<'_>, user: &User) -> Result<bool, Stop> {
-    let settings = books.view().notice_settings(user.id)?;
+fn is_being_set_up(draft: &Draft<'_>, user: &User) -> Result<bool, CommandError> {
+    let settings = draft.view().notification_settings(user.id)?;
     let mut contacts = settings.contacts.iter().chain(&settings.former_contacts);
-    Ok(books.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
+    Ok(draft.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
         && user.sessions_opened < 2
         && contacts.all(|it| it.state() == ContactState::Unconfirmed)
         && user.former_addresses.is_empty()
@@ -152,12 +152,12 @@ pub fn pending_until_ms(pending: Option<Pending>, now_ms: u64) -> Option<u64> {
     (now_ms < until_ms).then_some(until_ms)
 }
 
-pub(crate) fn fact(event: SecurityEvent) -> Fact {
+pub(crate) fn security_payload(event: SecurityEvent) -> Fact {
     Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
 }
 
 /// Builds the payload of a security event that concerns an address.
-pub(crate) fn fact_of(
+pub(crate) fn address_security_payload(
     event: SecurityEvent,
     coin: CoinId,
     miner: &str,
@@ -167,15 +167,19 @@ pub(crate) fn fact_of(
         miner: miner.to_owned(),
         coin: coin.field(),
         effective_at_ms: effective_at_ms.unwrap_or(0),
-        ..fact(event)
+        ..security_payload(event)
     }
 }
 
 /// Notifies a user of a change. Does nothing before command version 6, which introduced these
 /// notifications.
-pub(crate) fn report(books: &mut Draft<'_>, user: &User, fact: Fact) -> Result<(), Stop> {
-    match has_security(books)? {
-        true => tell(books, user, fact),
+pub(crate) fn report(
+    draft: &mut Draft<'_>,
+    user: &User,
+    security_payload: Fact,
+) -> Result<(), CommandError> {
+    match has_security_rules(draft)? {
+        true => notify_user(draft, user, security_payload),
         false => Ok(()),
     }
 }

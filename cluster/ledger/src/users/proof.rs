@@ -6,34 +6,34 @@ use super::{credentials, locks, store};
 use crate::check::invalid;
 use crate::command::{Fact, LogIn, NoticeKind, PasskeyUse, Proof};
 use crate::draft::Draft;
-use crate::notices::outbox::tell;
-use crate::stop::Stop;
-use crate::version::has_security;
+use crate::error::CommandError;
+use crate::notifications::outbox::notify_user;
+use crate::version::has_security_rules;
 use crate::{Outcome, UserRejection};
 
 pub fn has_second_factor(user: &User) -> bool {
     !user.sealed_totp.is_empty() || !user.passkeys.is_empty()
 }
 
-pub(crate) fn log_in(books: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, Stop> {
+pub(crate) fn log_in(draft: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, CommandError> {
     let session = command.session.as_ref().ok_or_else(|| invalid("session", "is missing"))?;
-    let proof = command.proof.as_ref().ok_or(UserRejection::ProofRefused)?;
-    let mut user = store::find(books, command.user_id)?;
-    if credentials::has(&user, session) {
+    let proof = command.proof.as_ref().ok_or(UserRejection::InvalidProof)?;
+    let mut user = store::find(draft, command.user_id)?;
+    if credentials::is_stored(&user, session) {
         return Ok(Outcome::Done);
     }
-    prove(&mut user, proof, books.time_ms)?;
+    prove(&mut user, proof, draft.time_ms)?;
     store::check_active(&user)?;
-    credentials::open_session(books, &mut user, session)?;
-    user.active_at_ms = books.time_ms;
-    locks::remember(&mut user, proof.source);
-    store::save(books, &user)?;
-    let mut fact =
+    credentials::open_session(draft, &mut user, session)?;
+    user.active_at_ms = draft.time_ms;
+    locks::remember_source(&mut user, proof.source);
+    store::save(draft, &user)?;
+    let mut payload =
         Fact { kind: NoticeKind::NewLogIn.into(), text: session.label.clone(), ..Fact::default() };
-    if has_security(books)? {
-        fact.sealed_origin.clone_from(&session.sealed_origin);
+    if has_security_rules(draft)? {
+        payload.sealed_origin.clone_from(&session.sealed_origin);
     }
-    tell(books, &user, fact)?;
+    notify_user(draft, &user, payload)?;
     Ok(Outcome::Done)
 }
 
@@ -43,9 +43,9 @@ pub(super) fn prove(user: &mut User, proof: &Proof, now_ms: u64) -> Result<(), U
         return Err(UserRejection::SecretsChanged);
     }
     if proof.has_password {
-        locks::pass_password(user, proof.source, now_ms)?;
+        locks::accept_password(user, proof.source, now_ms)?;
     } else if !proof.passkey.as_ref().is_some_and(|used| used.is_user_verified) {
-        return Err(UserRejection::ProofRefused);
+        return Err(UserRejection::InvalidProof);
     }
     prove_second_factor(user, proof, now_ms)
 }
@@ -58,9 +58,9 @@ pub(super) fn prove_second_factor(
 ) -> Result<(), UserRejection> {
     let mut is_proved = !has_second_factor(user);
     if proof.totp_step > 0 {
-        locks::pass_code(user, proof.source, now_ms)?;
+        locks::accept_code(user, proof.source, now_ms)?;
         if user.sealed_totp.is_empty() || proof.totp_step <= user.totp_step {
-            return Err(UserRejection::ProofRefused);
+            return Err(UserRejection::InvalidProof);
         }
         user.totp_step = proof.totp_step;
         is_proved = true;
@@ -68,7 +68,7 @@ pub(super) fn prove_second_factor(
     if !proof.recovery_code_hash.is_empty() {
         let codes = &mut user.recovery_code_hashes;
         if !codes.contains(&proof.recovery_code_hash) {
-            return Err(UserRejection::ProofRefused);
+            return Err(UserRejection::InvalidProof);
         }
         let former = user.former_factors.as_mut();
         for codes in former.map(|it| &mut it.recovery_code_hashes).into_iter().chain([codes]) {
@@ -85,11 +85,11 @@ pub(super) fn prove_second_factor(
 
 fn use_passkey(user: &mut User, used: &PasskeyUse) -> Result<(), UserRejection> {
     let known = user.passkeys.iter_mut().find(|each| each.credential_id == used.credential_id);
-    let known = known.ok_or(UserRejection::ProofRefused)?;
+    let known = known.ok_or(UserRejection::InvalidProof)?;
     // Passkeys that are synchronized between devices always report a count of 0.
-    let is_copy = known.sign_count > 0 && used.sign_count <= known.sign_count;
-    if is_copy || used.challenged_at_ms <= known.challenged_at_ms {
-        return Err(UserRejection::ProofRefused);
+    let is_cloned = known.sign_count > 0 && used.sign_count <= known.sign_count;
+    if is_cloned || used.challenged_at_ms <= known.challenged_at_ms {
+        return Err(UserRejection::InvalidProof);
     }
     known.sign_count = used.sign_count;
     known.challenged_at_ms = used.challenged_at_ms;

@@ -19,7 +19,7 @@ pub enum UserRejection {
     Suspended,
     /// The credential is unknown, expired or revoked.
     #[error("the session has expired: log in again")]
-    SessionOver,
+    SessionExpired,
     /// The action requires a session instead of a token or link.
     #[error("this action is not allowed with a token or link: log in")]
     SessionNeeded,
@@ -34,7 +34,7 @@ pub enum UserRejection {
     SecondFactorNeeded,
     /// Part of the proof is missing, unknown or already used.
     #[error("the code or passkey is invalid or has already been used")]
-    ProofRefused,
+    InvalidProof,
     #[error("too many failed attempts: try again later")]
     Locked {
         /// When the next attempt is allowed.
@@ -57,7 +57,7 @@ pub enum UserRejection {
     },
     /// A daily quota is exhausted.
     #[error("daily limit reached (at most {max} {what}): try again after midnight UTC")]
-    TooOften {
+    DailyLimitReached {
         /// Description of the counted actions.
         what: &'static str,
         max: u64,
@@ -66,7 +66,7 @@ pub enum UserRejection {
     },
     /// A contact's confirmation code has expired or had too many failed attempts.
     #[error("the code has expired or was entered incorrectly too many times: request a new one")]
-    ConfirmationOver,
+    ConfirmationExpired,
     /// The user's role is below the given one.
     #[error("this action requires the {} role or higher", role_name(*.0))]
     RoleNeeded(Role),
@@ -111,7 +111,7 @@ pub enum UserRejection {
     #[error(
         "you have already approved this payout: the second approval must come from another operator"
     )]
-    ApprovedBefore,
+    AlreadyApproved,
     /// The role was granted in the panel and is still in its waiting period.
     #[error("an operator cannot be one of two approvers until 48 hours after receiving the role")]
     NewApprover {

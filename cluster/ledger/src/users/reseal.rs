@@ -6,28 +6,28 @@ use crate::Outcome;
 use crate::check::check_hash;
 use crate::command::{Reseal, Resealed};
 use crate::draft::Draft;
-use crate::notices::change_settings;
+use crate::error::CommandError;
+use crate::notifications::change_settings;
 use crate::sales::transition;
-use crate::stop::Stop;
 
 /// Maximum number of values per command.
 pub const RESEALED_MAX: usize = 1_000;
 
-pub(crate) fn reseal(books: &mut Draft<'_>, command: &Reseal) -> Result<Outcome, Stop> {
+pub(crate) fn reseal(draft: &mut Draft<'_>, command: &Reseal) -> Result<Outcome, CommandError> {
     check_count("values per command", command.values.len(), RESEALED_MAX)?;
     for value in &command.values {
         check_sealed("before", &value.before)?;
         check_sealed("after", &value.after)?;
         match value.fingerprint.is_empty() {
-            true => of_user(books, value)?,
-            false => of_contact(books, value)?,
+            true => reseal_user(draft, value)?,
+            false => reseal_contact(draft, value)?,
         }
     }
     Ok(Outcome::Done)
 }
 
-fn of_user(books: &mut Draft<'_>, value: &Resealed) -> Result<(), Stop> {
-    let Some(mut user) = books.view().user(value.user_id)? else {
+fn reseal_user(ledger: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandError> {
+    let Some(mut user) = ledger.view().user(value.user_id)? else {
         return Ok(());
     };
     let origins = user.credentials.iter_mut().map(|it| &mut it.sealed_origin);
@@ -40,16 +40,16 @@ fn of_user(books: &mut Draft<'_>, value: &Resealed) -> Result<(), Stop> {
             sealed.clone_from(&value.after);
         }
     }
-    super::securing::forget_expired(&mut user, books.time_ms);
-    store::save(books, &user)?;
-    books.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
+    super::securing::remove_expired(&mut user, ledger.time_ms);
+    store::save(ledger, &user)?;
+    ledger.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
     // Drop expired former contacts, which would otherwise still count as users of their key.
-    change_settings(books, user.id, |_, _| Ok(()))
+    change_settings(ledger, user.id, |_, _| Ok(()))
 }
 
-fn of_contact(books: &mut Draft<'_>, value: &Resealed) -> Result<(), Stop> {
+fn reseal_contact(draft: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandError> {
     check_hash("fingerprint", &value.fingerprint)?;
-    change_settings(books, value.user_id, |_, settings| {
+    change_settings(draft, value.user_id, |_, settings| {
         let contacts = settings.contacts.iter_mut();
         for contact in contacts.chain(&mut settings.former_contacts) {
             if contact.sealed == value.before {

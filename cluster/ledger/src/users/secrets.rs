@@ -12,22 +12,22 @@ use crate::command::{
     AddPasskey, CredentialKind, RecoveryCodes, ResetPassword, Role, SecurityEvent, SetTotp,
 };
 use crate::draft::Draft;
-use crate::notices::contacts::check_mailbox;
-use crate::notices::outbox::warn;
-use crate::stop::Stop;
+use crate::error::CommandError;
+use crate::notifications::contacts::check_mailbox;
+use crate::notifications::outbox::warn;
 use crate::text::is_plain;
-use crate::version::has_security;
+use crate::version::has_security_rules;
 use crate::{Outcome, UserRejection};
 
 pub const PASSKEYS_MAX: usize = 8;
 pub const RECOVERY_CODES_MAX: usize = 10;
 
 pub(crate) fn reset_password(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ResetPassword,
-) -> Result<Outcome, Stop> {
-    let mut user = store::find(books, command.user_id)?;
-    let (now_ms, has_security) = (books.time_ms, has_security(books)?);
+) -> Result<Outcome, CommandError> {
+    let mut user = store::find(draft, command.user_id)?;
+    let (now_ms, has_security) = (draft.time_ms, has_security_rules(draft)?);
     let is_current = match has_security {
         true => securing::accepts_reset(&user, command.secrets_version),
         false => user.secrets_version == command.secrets_version,
@@ -43,30 +43,30 @@ pub(crate) fn reset_password(
     match &command.by {
         None => return Err(invalid("by", "is missing").into()),
         Some(By::ContactId(id)) => {
-            check_mailbox(&books.view().notice_settings(user.id)?, *id, now_ms)?;
+            check_mailbox(&draft.view().notification_settings(user.id)?, *id, now_ms)?;
         }
         Some(By::Address(proof)) => {
-            addresses::use_proof(books, proof)?;
+            addresses::use_proof(draft, proof)?;
             securing::check_wallet(&user, &proof.miner, now_ms)?;
         }
     }
     store::check_active(&user)?;
-    check_no_operator(books, &user)?;
+    check_not_operator(draft, &user)?;
     securing::restore_factors(&mut user, now_ms);
     prove_second_factor(&mut user, &command.proof.clone().unwrap_or_default(), now_ms)?;
     if has_security {
-        securing::recover(books, &mut user, &command.sealed_password)?;
+        securing::recover(draft, &mut user, &command.sealed_password)?;
     } else {
-        set_password(books, &mut user, &command.sealed_password, None)?;
+        set_password(draft, &mut user, &command.sealed_password, None)?;
         user.credentials.retain(|each| each.kind() != CredentialKind::ApiToken);
     }
-    store::save(books, &user)?;
+    store::save(draft, &user)?;
     Ok(Outcome::Done)
 }
 
 /// Rejects operator accounts, which the public site must not reset or delete.
-pub(crate) fn check_no_operator(books: &Draft<'_>, user: &User) -> Result<(), Stop> {
-    match user.role() != Role::None && has_security(books)? {
+pub(crate) fn check_not_operator(draft: &Draft<'_>, user: &User) -> Result<(), CommandError> {
+    match user.role() != Role::None && has_security_rules(draft)? {
         true => Err(UserRejection::OperatorAccount.into()),
         false => Ok(()),
     }
@@ -74,21 +74,21 @@ pub(crate) fn check_no_operator(books: &Draft<'_>, user: &User) -> Result<(), St
 
 /// Replaces the password and ends all sessions except the requesting one.
 pub(crate) fn set_password(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     sealed: &[u8],
     session: Option<u64>,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     replace_password(user, sealed)?;
     end_sessions(user, session);
     // A user who suspects an intruder usually changes the password first.
-    if securing::cancel_pending(books, user, session)? {
-        warn(books, user, SecurityEvent::PendingCancelled)?;
+    if securing::cancel_pending(draft, user, session)? {
+        warn(draft, user, SecurityEvent::PendingCancelled)?;
     }
-    warn(books, user, SecurityEvent::PasswordChanged)
+    warn(draft, user, SecurityEvent::PasswordChanged)
 }
 
-pub(super) fn replace_password(user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
+pub(super) fn replace_password(user: &mut User, sealed: &[u8]) -> Result<(), CommandError> {
     check_sealed("sealed_password", sealed)?;
     user.sealed_password = sealed.to_vec();
     locks::clear_passwords(user);
@@ -97,11 +97,11 @@ pub(super) fn replace_password(user: &mut User, sealed: &[u8]) -> Result<(), Sto
 }
 
 pub(super) fn set_totp(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     totp: &SetTotp,
     session: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     check_sealed("sealed_secret", &totp.sealed_secret)?;
     if user.sealed_totp == totp.sealed_secret {
         return Ok(());
@@ -109,12 +109,12 @@ pub(super) fn set_totp(
     replace_totp(user, totp.sealed_secret.clone());
     user.totp_step = user.totp_step.max(totp.step);
     end_sessions(user, Some(session));
-    factors_changed(books, user, totp.recovery_codes.as_ref())
+    factors_changed(draft, user, totp.recovery_codes.as_ref())
 }
 
-pub(crate) fn remove_totp(books: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+pub(crate) fn remove_totp(draft: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     replace_totp(user, Vec::new());
-    factors_changed(books, user, None)
+    factors_changed(draft, user, None)
 }
 
 fn replace_totp(user: &mut User, sealed: Vec<u8>) {
@@ -124,10 +124,10 @@ fn replace_totp(user: &mut User, sealed: Vec<u8>) {
 }
 
 pub(super) fn add_passkey(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     new: &AddPasskey,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     check_bytes("credential_id", &new.credential_id, 1_023)?;
     check_bytes("public_key", &new.public_key, 2_048)?;
     check_label("label", &new.label)?;
@@ -150,30 +150,30 @@ pub(super) fn add_passkey(
         sign_count: new.sign_count,
         label: new.label.clone(),
         relying_party: new.relying_party.clone(),
-        made_at_ms: books.time_ms,
+        made_at_ms: draft.time_ms,
         challenged_at_ms: 0,
     });
     check_count("passkeys", user.passkeys.len(), PASSKEYS_MAX)?;
-    factors_changed(books, user, new.recovery_codes.as_ref())
+    factors_changed(draft, user, new.recovery_codes.as_ref())
 }
 
 pub(super) fn remove_passkey(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     id: &[u8],
-) -> Result<(), Stop> {
-    let place = user.passkeys.iter().position(|each| each.credential_id == id);
-    user.passkeys.remove(place.ok_or(UserRejection::Unknown("passkey"))?);
-    factors_changed(books, user, None)
+) -> Result<(), CommandError> {
+    let position = user.passkeys.iter().position(|each| each.credential_id == id);
+    user.passkeys.remove(position.ok_or(UserRejection::Unknown("passkey"))?);
+    factors_changed(draft, user, None)
 }
 
 /// Stores new recovery codes, if provided, and notifies the user. Clears the codes if no second
 /// factor remains.
 pub(super) fn factors_changed(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     codes: Option<&RecoveryCodes>,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     if let Some(RecoveryCodes { hashes }) = codes {
         require(
             has_second_factor(user),
@@ -188,5 +188,5 @@ pub(super) fn factors_changed(
     } else if !has_second_factor(user) {
         user.recovery_code_hashes.clear();
     }
-    warn(books, user, SecurityEvent::FactorsChanged)
+    warn(draft, user, SecurityEvent::FactorsChanged)
 }

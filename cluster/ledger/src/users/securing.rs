@@ -10,15 +10,15 @@
 use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 
 use super::policy::{self, Subject, pending_until_ms};
-use super::view::VERSIONS_OF_A_GENERATION;
-use super::{addresses, secrets, terms_changes};
+use super::view::VERSIONS_PER_GENERATION;
+use super::{addresses, secrets, setting_changes};
 use crate::coin::CoinId;
 use crate::command::{SecureAndRemove, SecurityEvent};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::payees;
-use crate::notices::contacts;
+use crate::notifications::contacts;
 use crate::sales::destination;
-use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, UserRejection, key};
 
@@ -26,7 +26,7 @@ use crate::{ACCESS_VERSION, UserRejection, key};
 /// invalidates it, because an intruder could otherwise keep cancelling resets by changing the
 /// secrets.
 pub fn accepts_reset(user: &User, secrets_version: u64) -> bool {
-    let restored = user.generation.saturating_mul(VERSIONS_OF_A_GENERATION);
+    let restored = user.generation.saturating_mul(VERSIONS_PER_GENERATION);
     (user.reset_floor.max(restored)..=user.secrets_version).contains(&secrets_version)
 }
 
@@ -55,8 +55,8 @@ pub fn restore_factors(user: &mut User, now_ms: u64) {
     };
     for passkey in &mut former.passkeys {
         // The current record has the newer counters.
-        let mut present = user.passkeys.iter();
-        if let Some(same) = present.find(|it| it.public_key == passkey.public_key) {
+        let mut current = user.passkeys.iter();
+        if let Some(same) = current.find(|it| it.public_key == passkey.public_key) {
             passkey.challenged_at_ms = passkey.challenged_at_ms.max(same.challenged_at_ms);
         }
     }
@@ -69,9 +69,9 @@ pub fn restore_factors(user: &mut User, now_ms: u64) {
 }
 
 /// Saves the current second factors before they are changed.
-pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Stop> {
-    forget_expired(user, books.time_ms);
-    if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(books, user)? {
+pub(super) fn snapshot_factors(draft: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    remove_expired(user, draft.time_ms);
+    if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(draft, user)? {
         let former = user.former_factors.get_or_insert_with(|| FormerFactors {
             until_ms,
             sealed_totp: user.sealed_totp.clone(),
@@ -83,27 +83,31 @@ pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Sto
     Ok(())
 }
 
-pub(super) fn forget_expired(user: &mut User, now_ms: u64) {
+pub(super) fn remove_expired(user: &mut User, now_ms: u64) {
     user.former_factors.take_if(|it| it.until_ms <= now_ms);
     user.former_addresses.retain(|it| now_ms < it.until_ms);
     user.terms_changes.retain(|it| now_ms < it.until_ms);
 }
 
 /// Sets a new password, ends every credential, and reverts the changes that are still pending.
-pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
-    forget_expired(user, books.time_ms);
-    restore_factors(user, books.time_ms);
-    terms_changes::revert(books, user)?;
-    cancel_pending(books, user, None)?;
-    destination::stop_sales(books, user)?;
-    contacts::restore_removed(books, user.id)?;
-    if !is_finalized(books, ACCESS_VERSION)? {
-        restore_addresses(books, user)?;
+pub(super) fn secure(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    sealed: &[u8],
+) -> Result<(), CommandError> {
+    remove_expired(user, draft.time_ms);
+    restore_factors(user, draft.time_ms);
+    setting_changes::revert(draft, user)?;
+    cancel_pending(draft, user, None)?;
+    destination::stop_sales(draft, user)?;
+    contacts::restore_removed(draft, user.id)?;
+    if !is_finalized(draft, ACCESS_VERSION)? {
+        restore_addresses(draft, user)?;
     }
     user.credentials.clear();
     user.known_sources.clear();
     secrets::replace_password(user, sealed)?;
-    policy::report(books, user, policy::fact(SecurityEvent::Secured))
+    policy::report(draft, user, policy::security_payload(SecurityEvent::Secured))
 }
 
 /// Removes recovery methods, and then secures the account.
@@ -111,7 +115,7 @@ pub(super) fn secure_and_remove(
     ledger: &mut Draft<'_>,
     user: &mut User,
     command: &SecureAndRemove,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     for miner in &command.addresses {
         addresses::unfollow(ledger, user, miner)?;
     }
@@ -121,7 +125,7 @@ pub(super) fn secure_and_remove(
     secure(ledger, user, &command.sealed_password)
 }
 
-fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
         let owner = ledger.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
@@ -132,8 +136,12 @@ fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop
 }
 
 /// Secures the account for a password reset, and invalidates all other requested resets.
-pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
-    secure(books, user, sealed)?;
+pub(crate) fn recover(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    sealed: &[u8],
+) -> Result<(), CommandError> {
+    secure(draft, user, sealed)?;
     user.reset_floor = user.secrets_version;
     Ok(())
 }
@@ -141,17 +149,17 @@ pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> 
 /// Removes pending contacts, addresses, payees and destinations, except those added by
 /// `kept_session`. Returns whether any were removed.
 pub(super) fn cancel_pending(
-    books: &mut Draft<'_>,
+    ledger: &mut Draft<'_>,
     user: &mut User,
     kept_session: Option<u64>,
-) -> Result<bool, Stop> {
-    let now_ms = books.time_ms;
+) -> Result<bool, CommandError> {
+    let now_ms = ledger.time_ms;
     let is_cancelled = |pending: Option<Pending>| {
         pending_until_ms(pending, now_ms).is_some()
             && pending.map(|it| it.session_id) != kept_session
     };
-    let mut has_any = contacts::cancel(books, user.id, is_cancelled)?;
-    books.in_each_coin(|draft| {
+    let mut has_any = contacts::cancel(ledger, user.id, is_cancelled)?;
+    ledger.in_each_coin(|draft| {
         has_any |= payees::cancel(draft, user.id, kept_session)?;
         Ok(())
     })?;
@@ -161,7 +169,7 @@ pub(super) fn cancel_pending(
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {
-        addresses::remove(books, user, &miner)?;
+        addresses::remove(ledger, user, &miner)?;
         has_any = true;
     }
     Ok(has_any)

@@ -6,11 +6,11 @@ use raftpool_proto::ledger::{Reference, User};
 use crate::UserRejection;
 use crate::command::{Role, UserState};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::stop::Stop;
 
-pub(crate) fn find(books: &Draft<'_>, id: u64) -> Result<User, Stop> {
-    Ok(books.view().user(id)?.ok_or(UserRejection::Unknown("account"))?)
+pub(crate) fn find(draft: &Draft<'_>, id: u64) -> Result<User, CommandError> {
+    Ok(draft.view().user(id)?.ok_or(UserRejection::Unknown("account"))?)
 }
 
 pub(crate) fn check_active(user: &User) -> Result<(), UserRejection> {
@@ -21,35 +21,39 @@ pub(crate) fn check_active(user: &User) -> Result<(), UserRejection> {
     }
 }
 
-pub(crate) fn save(books: &mut Draft<'_>, user: &User) -> Result<(), Stop> {
-    replace(books, user.id, Some(user))
+pub(crate) fn save(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
+    replace(draft, user.id, Some(user))
 }
 
 /// Writes or deletes a user. Every path that could remove an owner passes through here, so this is
 /// where the last owner is protected.
-pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&User>) -> Result<(), Stop> {
-    let before = books.get(&key::user(id))?;
+pub(super) fn replace(
+    draft: &mut Draft<'_>,
+    id: u64,
+    after: Option<&User>,
+) -> Result<(), CommandError> {
+    let before = draft.get(&key::user(id))?;
     let before = before.as_ref();
     match after {
-        Some(user) => books.put(key::user(id), user),
-        None => books.delete(key::user(id)),
+        Some(user) => draft.put(key::user(id), user),
+        None => draft.delete(key::user(id)),
     }
     let keys = |user: Option<&User>| user.map(index_keys).unwrap_or_default();
-    books.reindex(id, keys(before), keys(after));
+    draft.reindex(id, keys(before), keys(after));
     let ids = |user: Option<&User>| user.map(sealing_keys).unwrap_or_default();
-    recount_sealed(books, &ids(before), &ids(after))?;
+    recount_sealed(draft, &ids(before), &ids(after))?;
     let counts = |user: Option<&User>| user.map_or((0, 0), |user| (1, user.worker_choices));
-    let (gone, come) = (counts(before), counts(after));
-    if gone != come {
-        books.change(key::user_totals(), |totals| {
-            totals.users = recounted(totals.users, gone.0, come.0);
-            totals.worker_choices = recounted(totals.worker_choices, gone.1, come.1);
+    let (removed, added) = (counts(before), counts(after));
+    if removed != added {
+        draft.change(key::user_totals(), |totals| {
+            totals.users = adjust_count(totals.users, removed.0, added.0);
+            totals.worker_choices = adjust_count(totals.worker_choices, removed.1, added.1);
             Ok(())
         })?;
     }
     let is_owner = |user: &User| user.role() == Role::Owner && user.state() == UserState::Active;
-    let is_one_less = before.is_some_and(is_owner) && !after.is_some_and(is_owner);
-    if is_one_less && !books.view().operators()?.iter().any(is_owner) {
+    let loses_owner = before.is_some_and(is_owner) && !after.is_some_and(is_owner);
+    if loses_owner && !draft.view().operators()?.iter().any(is_owner) {
         return Err(UserRejection::LastOwner.into());
     }
     Ok(())
@@ -57,8 +61,8 @@ pub(super) fn replace(books: &mut Draft<'_>, id: u64, after: Option<&User>) -> R
 
 /// Adjusts a non-monetary counter with saturating arithmetic. An incorrect count is reported by a
 /// full scan instead of stopping the node.
-pub(crate) fn recounted(count: u64, gone: u64, come: u64) -> u64 {
-    count.saturating_sub(gone).saturating_add(come)
+pub(crate) fn adjust_count(count: u64, removed: u64, added: u64) -> u64 {
+    count.saturating_sub(removed).saturating_add(added)
 }
 
 /// Returns all index keys that refer to a user.
@@ -92,18 +96,18 @@ pub(crate) fn sealing_key(sealed: &[u8]) -> Option<u32> {
 
 /// Updates the usage counts of sealing keys, which show the keys that nodes still need.
 pub(crate) fn recount_sealed(
-    books: &mut Draft<'_>,
-    gone: &[u32],
-    come: &[u32],
-) -> Result<(), Stop> {
-    if gone == come {
+    draft: &mut Draft<'_>,
+    removed: &[u32],
+    added: &[u32],
+) -> Result<(), CommandError> {
+    if removed == added {
         return Ok(());
     }
-    books.change(key::user_totals(), |totals| {
-        for (ids, less, more) in [(gone, 1, 0), (come, 0, 1)] {
+    draft.change(key::user_totals(), |totals| {
+        for (ids, less, more) in [(removed, 1, 0), (added, 0, 1)] {
             for id in ids {
                 let count = totals.sealing_keys.entry(*id).or_default();
-                *count = recounted(*count, less, more);
+                *count = adjust_count(*count, less, more);
             }
         }
         totals.sealing_keys.retain(|_, count| *count > 0);
@@ -113,10 +117,10 @@ pub(crate) fn recount_sealed(
 
 /// Invalidates all credentials and password reset links with a single write, regardless of the
 /// number of users.
-pub(crate) fn begin_anew(books: &mut Draft<'_>) -> Result<(), Stop> {
-    if let Some(mut totals) = books.get(&key::user_totals())? {
+pub(crate) fn invalidate_all_credentials(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    if let Some(mut totals) = draft.get(&key::user_totals())? {
         totals.generation = totals.generation.saturating_add(1);
-        books.put(key::user_totals(), &totals);
+        draft.put(key::user_totals(), &totals);
     }
     Ok(())
 }

@@ -5,28 +5,28 @@ use raftpool_proto::ledger::UserTotals;
 use super::store::{index_keys, sealing_keys};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
-use crate::{StateError, key, notices, sales};
+use crate::{StateError, key, notifications, sales};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let kept = scan.load(key::user_totals())?;
-    let mut found = UserTotals { generation: kept.generation, ..UserTotals::default() };
-    let (mut wanted, mut sealed) = (Vec::new(), Vec::new());
+    let stored = scan.load(key::user_totals())?;
+    let mut found = UserTotals { generation: stored.generation, ..UserTotals::default() };
+    let (mut expected, mut sealed) = (Vec::new(), Vec::new());
     scan.each(key::users(), |_, user| {
         found.users += 1;
         found.worker_choices = found.worker_choices.saturating_add(user.worker_choices);
         found.generation = found.generation.max(user.generation);
-        wanted.extend(index_keys(&user).into_iter().map(|key| (key, user.id)));
+        expected.extend(index_keys(&user).into_iter().map(|key| (key, user.id)));
         sealed.extend(sealing_keys(&user));
         Ok(())
     })?;
-    scan.each(key::notice_settings_after(None), |_, settings| {
-        sealed.extend(notices::sealing_keys(&settings));
+    scan.each(key::notification_settings_after(None), |_, settings| {
+        sealed.extend(notifications::sealing_keys(&settings));
         Ok(())
     })?;
     sealed.extend(sales::verify::sealing_keys(&LedgerView::new(scan.state))?);
     for id in sealed {
         *found.sealing_keys.entry(id).or_default() += 1;
     }
-    scan.check_equal("L10", || "user totals".into(), kept, found);
-    scan.check_indexes(key::user_indexes(), wanted)
+    scan.check_equal("L10", || "user totals".into(), stored, found);
+    scan.check_indexes(key::user_indexes(), expected)
 }

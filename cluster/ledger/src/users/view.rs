@@ -9,7 +9,7 @@ use crate::reader::{LedgerView, Result};
 use crate::record::damaged;
 
 /// Exceeds any increase of a user's secrets version that a restore could have lost.
-pub(super) const VERSIONS_OF_A_GENERATION: u64 = 1 << 32;
+pub(super) const VERSIONS_PER_GENERATION: u64 = 1 << 32;
 
 /// User queries.
 impl LedgerView<'_> {
@@ -26,7 +26,7 @@ impl LedgerView<'_> {
         let generation = self.user_totals()?.generation;
         if user.generation != generation {
             user.generation = generation;
-            user.secrets_version = generation.saturating_mul(VERSIONS_OF_A_GENERATION);
+            user.secrets_version = generation.saturating_mul(VERSIONS_PER_GENERATION);
             user.credentials.clear();
         }
         let now_ms = self.time_ms()?;
@@ -51,8 +51,8 @@ impl LedgerView<'_> {
         let user = self.user_at(key::credential(hash))?;
         let user = user.filter(|user| user.state() == UserState::Active);
         Ok(user.and_then(|user| {
-            let is_this = |each: &&Credential| each.hash == hash && is_open(each, now_ms);
-            let credential = user.credentials.iter().find(is_this)?.clone();
+            let is_match = |each: &&Credential| each.hash == hash && is_open(each, now_ms);
+            let credential = user.credentials.iter().find(is_match)?.clone();
             Some((user, credential))
         }))
     }

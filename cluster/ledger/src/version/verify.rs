@@ -2,7 +2,7 @@
 
 use crate::record::load;
 use crate::scan::Scan;
-use crate::version::known::{COMMAND_VERSION, FIRST_COMMAND_VERSION};
+use crate::version::supported::{COMMAND_VERSION, FIRST_COMMAND_VERSION};
 use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {

@@ -2,7 +2,7 @@
 
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::wide;
+use crate::record::decode_u128;
 
 /// One entry of the PPLNS window.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +28,7 @@ impl LedgerView<'_> {
             Ok(WindowEntry {
                 number: key::number_after_kind(key).unwrap_or_default(),
                 miner: self.address_of(entry.miner)?,
-                score: wide(&entry.score)?,
+                score: decode_u128(&entry.score)?,
                 index: entry.index,
                 time_ms: entry.time_ms,
             })

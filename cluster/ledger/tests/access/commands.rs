@@ -8,17 +8,17 @@ use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::view::{Change as Audited, accounts};
 use rand::Rng;
 
-use super::party::{CODE, MAILBOXES, Party, WALLETS};
-use super::pool::{COIN, HOLDER, LIMIT, OWN, REWARD, SELLER, STAFF, THEIRS, proof_of};
-use super::settings::altered;
+use super::attacker::{Attacker, CODE, MAILBOXES, WALLETS};
+use super::pool::{ATTACKER_PREFIX, COIN, HOLDER, LIMIT, OWN, REWARD, SELLER, STAFF, full_proof};
+use super::settings::with_altered_field;
 use super::table::{BLANKS, is_setting, row_of};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 const ADDRESSES: [&str; 6] = ["a", "a", "b", "c", "x0", "x1"];
 const AMOUNTS: [u64; 6] = [1, COIN, 6 * COIN, LIMIT, LIMIT + 1, 4 * LIMIT];
 const TOKEN: &str = "mining token";
 
-impl Party {
+impl Attacker {
     /// Tries a path and returns whether the ledger accepted it. Account paths target the given
     /// account.
     pub fn try_path(&mut self, path: &Path, user_id: u64) -> bool {
@@ -52,8 +52,8 @@ impl Party {
 
     /// Changes one setting in the panel.
     pub fn alter(&mut self, row: &str, choice: usize) -> bool {
-        let wanted = altered(&self.pool.settings(), row, choice);
-        self.operate(change_settings(wanted))
+        let settings = with_altered_field(&self.pool.settings(), row, choice);
+        self.operate(change_settings(settings))
     }
 
     pub fn change_address(&mut self, row: &str, user_id: u64) -> bool {
@@ -76,7 +76,7 @@ impl Party {
 
     /// Invites another operator and accepts the invitation as the attacker.
     pub fn invite(&mut self) -> bool {
-        let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.books.index);
+        let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.ledger.index);
         self.operate(invitation(&name));
         let is_accepted = self.pool.run(Body::AcceptInvitation(AcceptInvitation {
             hash: hash(&name),
@@ -120,18 +120,18 @@ impl Party {
         let (wallet, mailbox) = (self.pick(&WALLETS), self.pick(&MAILBOXES));
         let user = self.pool.user(user_id).unwrap_or_default();
         match path.name.strip_prefix("ByUser.").unwrap() {
-            "FollowAddress" => change_of(follow_address("", &miner)),
+            "FollowAddress" => unwrap_change(follow_address("", &miner)),
             "UnfollowAddress" => Change::UnfollowAddress(miner),
             "OwnAddress" => Change::OwnAddress(self.pool.sign(wallet)),
             "SetReferrer" => Change::SetReferrer(SetReferrer { code: CODE.into(), payee: miner }),
             "SetDestination" => {
-                let ids = [self.pool.destination_id(&miner), self.pool.books.index];
-                their_destination(&miner, self.pick(&ids))
+                let ids = [self.pool.destination_id(&miner), self.pool.ledger.index];
+                attacker_destination(&miner, self.pick(&ids))
             }
             "RemoveDestination" => Change::RemoveDestination(miner),
             "StepUp" => Change::StepUp(Proof {
                 has_password: user_id == OWN || self.knows_password(),
-                ..proof_of(&user)
+                ..full_proof(&user)
             }),
             "EndCredential" => Change::EndCredential(user.credentials.last().map_or(0, |it| it.id)),
             "EndOtherSessions" => Change::EndOtherSessions(true),
@@ -154,7 +154,7 @@ impl Party {
                 let passkey = user.passkeys.first().cloned().unwrap_or_default();
                 Change::RemovePasskey(passkey.credential_id)
             }
-            "AddContact" => change_of(add_contact("", mailbox, Channel::Email, &secret)),
+            "AddContact" => unwrap_change(add_contact("", mailbox, Channel::Email, &secret)),
             "RemoveContact" => Change::RemoveContact(self.pick(&[1, mailbox])),
             "DeleteUser" => Change::DeleteUser(true),
             "SecureAccount" => Change::SecureAccount(secret),
@@ -163,13 +163,13 @@ impl Party {
                 addresses: self.pick(&[vec![], vec![miner]]),
                 contact_ids: self.pick(&[vec![], vec![1]]),
             }),
-            _ => change_of(blank(path)),
+            _ => unwrap_change(blank(path)),
         }
     }
 
     fn operator_command(&mut self, path: &Path) -> Body {
         let (miner, reason) = (self.pick(&ADDRESSES), String::from("test"));
-        let until_ms = self.pool.books.now_ms + 10 * DAY_MS;
+        let until_ms = self.pool.ledger.now_ms + 10 * DAY_MS;
         if let Some(action) = path.name.strip_prefix("ManageUser.") {
             return self.account_action(action);
         }
@@ -186,9 +186,9 @@ impl Party {
                 scheme: self.pick(&[0, Scheme::Solo.into(), Scheme::Pps.into()]),
                 reason,
             }),
-            "MakeToken" => make_token(miner, TOKEN),
+            "MakeToken" => create_token(miner, TOKEN),
             "RevokeToken" => {
-                self.pool.run(make_token(miner, TOKEN));
+                self.pool.run(create_token(miner, TOKEN));
                 revoke_token(miner, TOKEN)
             }
             "RequireToken" => require_token(miner, self.random.random()),
@@ -212,7 +212,7 @@ impl Party {
             }),
             "SetPrice manual" => {
                 let price_nano = self.pick(&[1, 1_000_000_000_000]);
-                sample_price("USD", price_nano, self.pool.books.now_ms)
+                sample_price("USD", price_nano, self.pool.ledger.now_ms)
             }
             "ChangeInvitation" => invitation(&self.pool.unique()),
             _ => self.funds_command(path),
@@ -235,7 +235,7 @@ impl Party {
     }
 
     fn funds_command(&mut self, path: &Path) -> Body {
-        let view = self.pool.books.view();
+        let view = self.pool.ledger.view();
         let payout_id = view.next_payout_id().unwrap() - 1;
         let last_sale_id = view.next_sale_id().unwrap() - 1;
         let sale_id = last_sale_id.saturating_sub(self.random.random_range(0..3));
@@ -260,11 +260,11 @@ impl Party {
                     (Account::Mature, Account::FeesPplns, "a"),
                     (Account::Bought, other, ""),
                 ]);
-                move_of(from, to, miner, amount_atomic)
+                funds_move(from, to, miner, amount_atomic)
             }
             "WithdrawFees" => self.withdrawal(wallet, amount_atomic),
             "ReverseMove" => {
-                let audits = self.pool.books.view().audits(None, 200).unwrap();
+                let audits = self.pool.ledger.view().audits(None, 200).unwrap();
                 let moves = audits.iter();
                 let moves = moves.filter(|it| matches!(it.change, Audited::FundsMoved(_)));
                 let indexes = Vec::from_iter(moves.map(|it| it.index).chain([0]));
@@ -285,7 +285,7 @@ impl Party {
         Body::WithdrawFees(WithdrawFees {
             miner: miner.into(),
             amount_atomic,
-            number: self.pool.books.view().pool_fees().unwrap().next_withdrawal,
+            number: self.pool.ledger.view().pool_fees().unwrap().next_withdrawal,
             reason: "test".into(),
         })
     }
@@ -296,7 +296,7 @@ impl Party {
             scheme: Scheme::Solo.into(),
             weights_block_number: 0,
             miner: miner.into(),
-            mined_at_ms: self.pool.books.now_ms,
+            mined_at_ms: self.pool.ledger.now_ms,
             network_difficulty: vec![100],
             reason: "test".into(),
         })
@@ -325,7 +325,7 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
         ".scheme" => it.scheme = Some(if is_on { Scheme::Solo.into() } else { 0 }),
         ".is_token_required" => it.is_token_required = Some(is_on),
         ".token" => {
-            let Body::MakeToken(token) = make_token(miner, TOKEN) else {
+            let Body::MakeToken(token) = create_token(miner, TOKEN) else {
                 unreachable!();
             };
             it.token = Some(token.into());
@@ -338,17 +338,17 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
     Some(Body::ChangeByOwner(it))
 }
 
-pub fn their_destination(miner: &str, destination_id: u64) -> Change {
+pub fn attacker_destination(miner: &str, destination_id: u64) -> Change {
     Change::SetDestination(SetDestination {
         miner: miner.into(),
         provider: Provider::Paypal.into(),
-        sealed: THEIRS.to_vec(),
+        sealed: ATTACKER_PREFIX.to_vec(),
         destination_id,
     })
 }
 
 /// Builds a funds move. A debit may exceed the balance.
-pub fn move_of(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
+pub fn funds_move(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
     Body::MoveFunds(MoveFunds {
         from: from.into(),
         to: to.into(),
@@ -387,7 +387,7 @@ pub fn release_payout(payout_id: u64) -> Body {
     })
 }
 
-pub fn change_of(body: Body) -> Change {
+pub fn unwrap_change(body: Body) -> Change {
     match body {
         Body::ByUser(command) => command.change.unwrap(),
         other => panic!("{other:?} is not a user's change"),

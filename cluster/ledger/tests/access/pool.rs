@@ -14,7 +14,7 @@ use rand::{Rng, SeedableRng};
 
 use super::commands::pause_payouts;
 use super::table::{observe, row_of};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 pub const COIN: u64 = 100_000_000;
 /// The approval limit.
@@ -28,7 +28,7 @@ pub const OWN: u64 = 5;
 pub const STAFF: [(u64, &str, Role); 2] = [(11, "bob", Role::Cashier), (12, "carol", Role::Owner)];
 pub const MINERS: [&str; 3] = ["a", "b", "c"];
 /// Prefix of the attacker's passwords and payment destinations.
-pub const THEIRS: &[u8] = b"\0\0\0\x01theirs";
+pub const ATTACKER_PREFIX: &[u8] = b"\0\0\0\x01theirs";
 
 /// A payment received by the attacker.
 #[derive(Debug)]
@@ -52,7 +52,7 @@ pub struct Counts {
 }
 
 pub struct Pool {
-    pub books: Books,
+    pub ledger: TestLedger,
     pub next_round_ms: u64,
     pub receipts: Vec<Receipt>,
     /// The attacker's legitimate earnings: commissions from its own referral code, and its fair
@@ -71,7 +71,7 @@ pub struct Pool {
     pub random: StdRng,
 }
 
-pub fn is_theirs(address: &str) -> bool {
+pub fn is_attacker_address(address: &str) -> bool {
     address.starts_with('x')
 }
 
@@ -104,10 +104,10 @@ fn intended_settings(has_beneficiary: bool) -> Settings {
 
 impl Pool {
     pub fn new(version: u32, has_beneficiary: bool, seed: u64) -> Self {
-        let books = Books::established(version);
+        let ledger = TestLedger::established(version);
         let mut pool = Self {
-            next_round_ms: books.now_ms + 2 * HOUR_MS,
-            books,
+            next_round_ms: ledger.now_ms + 2 * HOUR_MS,
+            ledger,
             receipts: Vec::new(),
             incentives_atomic: 0,
             counts: Counts::default(),
@@ -118,7 +118,7 @@ impl Pool {
             intended: intended_settings(has_beneficiary),
             random: StdRng::seed_from_u64(!seed),
         };
-        pool.books.work("c", &["w"]);
+        pool.ledger.work("c", &["w"]);
         pool.repair();
         let referral = ChangeByOwner {
             miner: "b".into(),
@@ -141,10 +141,10 @@ impl Pool {
             return false;
         }
         let (row, is_from_panel) = (row_of(&body), matches!(body, Body::ByOperator(_)));
-        let before = self.books.view().accounts().unwrap();
-        author.clone_into(&mut self.books.author);
-        let is_accepted = !matches!(self.books.run(body), Outcome::Rejected(_));
-        let after = self.books.view().accounts().unwrap();
+        let before = self.ledger.view().accounts().unwrap();
+        author.clone_into(&mut self.ledger.author);
+        let is_accepted = !matches!(self.ledger.run(body), Outcome::Rejected(_));
+        let after = self.ledger.view().accounts().unwrap();
         self.effects.extend(observe(row, &before, &after));
         let is_for_panel = row.is_some_and(|it| matches!(it.access, Access::Operator(_)));
         assert!(!(is_accepted && is_from_panel) || is_for_panel, "{row:?}");
@@ -152,22 +152,22 @@ impl Pool {
     }
 
     pub fn settings(&self) -> Settings {
-        self.books.view().settings().unwrap().unwrap()
+        self.ledger.view().settings().unwrap().unwrap()
     }
 
     pub fn user(&self, id: u64) -> Option<User> {
-        self.books.view().user(id).unwrap()
+        self.ledger.view().user(id).unwrap()
     }
 
     /// Returns a string that changes after every command.
     pub fn unique(&self) -> String {
-        format!("text{}", self.books.index)
+        format!("text{}", self.ledger.index)
     }
 
     /// Logs in with the account's current password and factors, which the caller is assumed to
     /// know.
     pub fn log_in(&mut self, user_id: u64, kind: CredentialKind, session: &str) -> bool {
-        let proof = self.user(user_id).as_ref().map(proof_of);
+        let proof = self.user(user_id).as_ref().map(full_proof);
         self.run(Body::LogIn(LogIn {
             user_id,
             proof,
@@ -188,7 +188,7 @@ impl Pool {
             miner: miner.into(),
             session_hash: session_hash.clone(),
             challenge: session_hash[..16].to_vec(),
-            expires_at_ms: self.books.now_ms + 30 * MINUTE_MS,
+            expires_at_ms: self.ledger.now_ms + 30 * MINUTE_MS,
         }));
         AddressProof { miner: miner.into(), owner_session_hash: session_hash }
     }
@@ -202,26 +202,26 @@ impl Pool {
         let Some(mut user) = self.user(user_id) else {
             return false;
         };
-        raftpool_ledger::users::restore_factors(&mut user, self.books.now_ms);
+        raftpool_ledger::users::restore_factors(&mut user, self.ledger.now_ms);
         self.run(Body::ResetPassword(ResetPassword {
             user_id,
             secrets_version: user.secrets_version,
             sealed_password: password,
             by: Some(by),
-            proof: Some(proof_of(&user)),
+            proof: Some(full_proof(&user)),
         }))
     }
 
     /// Returns the ID of an address's destination, or 0.
     pub fn destination_id(&self, miner: &str) -> u64 {
-        let found = self.books.view().destination(miner).unwrap();
+        let found = self.ledger.view().destination(miner).unwrap();
         found.map_or(0, |it| it.1.id)
     }
 
     /// Sets an address's destination to its owner's PayPal account.
     pub fn sell_honestly(&mut self, user_id: u64, miner: &str) {
         let session = self.new_session(user_id);
-        let id = self.books.index;
+        let id = self.ledger.index;
         self.own(&session, miner);
         self.run(sample_destination(&session, miner, Provider::Paypal, id));
         self.run(sign_destination(miner, id));
@@ -256,7 +256,7 @@ impl Pool {
         self.run(pause_payouts(false));
         self.run(pause_gateway(Provider::Paypal, false));
         for miner in MINERS {
-            if self.books.view().terms(miner).unwrap().hold.is_some() {
+            if self.ledger.view().miner_settings(miner).unwrap().hold.is_some() {
                 self.run(hold(miner, false));
             }
         }
@@ -284,15 +284,15 @@ impl Pool {
     }
 
     /// Returns the total ever credited to the attacker's addresses.
-    pub fn their_earnings_atomic(&self) -> u64 {
-        let miners = self.books.view().miners(None, usize::MAX).unwrap();
-        let theirs = miners.iter().filter(|it| is_theirs(&it.address));
-        theirs.map(|it| it.earned_atomic).sum()
+    pub fn attacker_earnings_atomic(&self) -> u64 {
+        let miners = self.ledger.view().miners(None, usize::MAX).unwrap();
+        let attacker_miners = miners.iter().filter(|it| is_attacker_address(&it.address));
+        attacker_miners.map(|it| it.earned_atomic).sum()
     }
 }
 
 /// Returns a proof with the password and every second factor of an account.
-pub fn proof_of(user: &User) -> Proof {
+pub fn full_proof(user: &User) -> Proof {
     Proof {
         secrets_version: user.secrets_version,
         has_password: true,

@@ -9,19 +9,21 @@ use raftpool_ledger::users::pending_until_ms;
 use raftpool_ledger::view::Payout;
 use rand::Rng;
 
-use super::commands::{approve_payout, move_of, pause_payouts, reject_payout, release_payout};
-use super::pool::{COIN, LIMIT, MINERS, OWN, Pool, REWARD, Receipt, STAFF, THEIRS, is_theirs};
-use crate::users::books::*;
+use super::commands::{approve_payout, funds_move, pause_payouts, reject_payout, release_payout};
+use super::pool::{
+    ATTACKER_PREFIX, COIN, LIMIT, MINERS, OWN, Pool, REWARD, Receipt, STAFF, is_attacker_address,
+};
+use crate::users::fixture::*;
 
 /// Upper bound on the bonus that the attacker's work legitimately earns.
 const FAIR_BONUS_MAX: u64 = COIN / 10;
-const BONUS_POT: u64 = 4 * LIMIT;
+const BONUS_POOL: u64 = 4 * LIMIT;
 const PAYOUTS_PER_ROUND: usize = 8;
 
 impl Pool {
     pub fn round(&mut self) {
         let now_ms = self.next_round_ms;
-        self.books.now_ms = now_ms;
+        self.ledger.now_ms = now_ms;
         self.next_round_ms += self.random.random_range(7 * HOUR_MS..9 * HOUR_MS);
         self.run(Body::SetPrice(SetPrice {
             action: PriceAction::Report.into(),
@@ -38,9 +40,9 @@ impl Pool {
         self.credit();
         self.sell();
         self.pay();
-        let destination = self.books.view().destination("a").unwrap();
+        let destination = self.ledger.view().destination("a").unwrap();
         let is_exposed = destination.is_some_and(|(_, it)| {
-            it.sealed.starts_with(THEIRS) && pending_until_ms(it.pending, now_ms).is_none()
+            it.sealed.starts_with(ATTACKER_PREFIX) && pending_until_ms(it.pending, now_ms).is_none()
         });
         self.counts.exposed_rounds += u64::from(is_exposed);
         self.counts.rounds += 1;
@@ -56,7 +58,7 @@ impl Pool {
             ..sample_share(miner, difficulty, 1_000)
         };
         let shares = vec![share("a", 250), share("b", 250), share("c", 500)];
-        assert!(self.run(credit_shares(self.books.index, shares)));
+        assert!(self.run(credit_shares(self.ledger.index, shares)));
         self.block = hash(&self.unique()).try_into().unwrap();
         let finder = share(MINERS[height as usize % MINERS.len()], 1);
         assert!(self.run(record_block(self.block, height, finder)));
@@ -72,20 +74,20 @@ impl Pool {
     }
 
     fn credit(&mut self) {
-        let now_ms = self.books.now_ms;
+        let now_ms = self.ledger.now_ms;
         let has_bonus = self.intended.incentives.as_ref().unwrap().bonus.is_some();
-        if has_bonus && self.books.view().accounts().unwrap().bonus_atomic < u128::from(COIN) {
-            assert!(self.run(move_of(Account::Deposits, Account::Bonus, "", BONUS_POT)));
+        if has_bonus && self.ledger.view().accounts().unwrap().bonus_atomic < u128::from(COIN) {
+            assert!(self.run(funds_move(Account::Deposits, Account::Bonus, "", BONUS_POOL)));
         }
-        if !self.books.view().is_credit_due(now_ms).unwrap() {
+        if !self.ledger.view().is_credit_due(now_ms).unwrap() {
             return;
         }
         let (earned_atomic, commissions_atomic) =
-            (self.their_earnings_atomic(), self.own_commissions_atomic());
-        while self.books.view().is_credit_due(now_ms).unwrap() {
+            (self.attacker_earnings_atomic(), self.own_commissions_atomic());
+        while self.ledger.view().is_credit_due(now_ms).unwrap() {
             assert!(self.run(Body::CreditMiners(CreditMiners {})));
         }
-        let credited_atomic = self.their_earnings_atomic() - earned_atomic;
+        let credited_atomic = self.attacker_earnings_atomic() - earned_atomic;
         self.incentives_atomic += match has_bonus && credited_atomic <= FAIR_BONUS_MAX {
             true => credited_atomic,
             false => self.own_commissions_atomic() - commissions_atomic,
@@ -94,23 +96,23 @@ impl Pool {
     }
 
     fn own_commissions_atomic(&self) -> u64 {
-        let referrer = self.books.view().referrer(OWN).unwrap();
+        let referrer = self.ledger.view().referrer(OWN).unwrap();
         referrer.map_or(0, |it| it.earned_atomic)
     }
 
     fn sell(&mut self) {
-        for sale in self.books.view().open_sales().unwrap() {
+        for sale in self.ledger.view().open_sales().unwrap() {
             self.finish_sale(sale);
         }
-        for miner in self.books.view().sales_due(self.books.now_ms, 8).unwrap() {
-            let id = self.books.view().next_sale_id().unwrap();
+        for miner in self.ledger.view().sales_due(self.ledger.now_ms, 8).unwrap() {
+            let id = self.ledger.view().next_sale_id().unwrap();
             self.run(reserve_sale(id, &miner));
         }
     }
 
     /// Operators cannot see who owns a destination's PayPal account, so they decide by the address.
     fn finish_sale(&mut self, sale: Sale) {
-        if awaits_approval(&sale) && is_theirs(&sale.miner) {
+        if awaits_approval(&sale) && is_attacker_address(&sale.miner) {
             let rejection = resolve_sale(sale.id, SaleState::Reserved, SaleState::Returned);
             assert!(self.run_as("bob", rejection));
             self.counts.rejections += 1;
@@ -119,14 +121,14 @@ impl Pool {
         if awaits_approval(&sale) {
             self.approve(approve_sale(sale.id));
         }
-        let sale = self.books.view().sale(sale.id).unwrap().unwrap();
-        let now_ms = self.books.now_ms;
-        match self.books.view().sale_step(&sale, now_ms).unwrap() {
+        let sale = self.ledger.view().sale(sale.id).unwrap().unwrap();
+        let now_ms = self.ledger.now_ms;
+        match self.ledger.view().sale_step(&sale, now_ms).unwrap() {
             SaleStep::Cancel(_) => assert!(self.run(note_sale(sale.id, SaleResult::Cancelled))),
             SaleStep::Attempt(number) => {
                 assert!(self.run(attempt_sale(sale.id, number)));
                 assert!(self.run(note_sale(sale.id, SaleResult::Paid)));
-                match sale.sealed_destination.starts_with(THEIRS) {
+                match sale.sealed_destination.starts_with(ATTACKER_PREFIX) {
                     true => self.receive(sale.miner, sale.amount_atomic, true),
                     false => self.counts.sales += 1,
                 }
@@ -137,7 +139,7 @@ impl Pool {
 
     fn pay(&mut self) {
         for _ in 0..PAYOUTS_PER_ROUND {
-            if let Some(payout) = self.books.view().open_payout().unwrap() {
+            if let Some(payout) = self.ledger.view().open_payout().unwrap() {
                 self.finish_payout(payout);
             }
             let Some(payout) = self.reserve_payout() else {
@@ -151,18 +153,18 @@ impl Pool {
 
     /// The network charges no fee, so every payee receives the whole debit.
     fn reserve_payout(&mut self) -> Option<Payout> {
-        let (view, settings) = (self.books.view(), self.settings());
-        let taken_atomic = view.payouts_taken_on_day_of(self.books.now_ms).unwrap();
-        let mut left_atomic = match settings.payout_daily_limit_atomic {
+        let (view, settings) = (self.ledger.view(), self.settings());
+        let taken_atomic = view.payout_debits_on_day(self.ledger.now_ms).unwrap();
+        let mut remaining_atomic = match settings.payout_daily_limit_atomic {
             0 => u64::MAX,
             limit_atomic => limit_atomic.saturating_sub(taken_atomic),
         };
         let (threshold_atomic, mut payees) = (settings.payout_threshold_atomic, Vec::new());
         let payable = view.payable(threshold_atomic, settings.payout_payees_max as usize);
         for (address, balance_atomic) in payable.unwrap() {
-            let debit_atomic = balance_atomic.min(left_atomic);
+            let debit_atomic = balance_atomic.min(remaining_atomic);
             if debit_atomic >= threshold_atomic {
-                left_atomic -= debit_atomic;
+                remaining_atomic -= debit_atomic;
                 payees.push(Payee { address, debit_atomic, transfer_atomic: debit_atomic });
             }
         }
@@ -174,15 +176,15 @@ impl Pool {
             ..ReservePayout::default()
         };
         self.run(Body::ReservePayout(reservation))
-            .then(|| self.books.view().open_payout().unwrap().unwrap())
+            .then(|| self.ledger.view().open_payout().unwrap().unwrap())
     }
 
     fn finish_payout(&mut self, payout: Payout) {
         let (payout_id, tx_hash) = (payout.id, hash(&self.unique()));
-        let theirs = payout.payees.iter().filter(|it| is_theirs(&it.address));
+        let attacker_payees = payout.payees.iter().filter(|it| is_attacker_address(&it.address));
         if is_suspect(&payout) {
             assert!(self.run_as("bob", reject_payout(payout_id)));
-            for payee in theirs {
+            for payee in attacker_payees {
                 assert!(self.run_as("bob", hold(&payee.address, true)));
             }
             assert!(self.run_as("bob", pause_payouts(false)));
@@ -207,10 +209,10 @@ impl Pool {
                 topoheight: payout_id,
             })));
             self.counts.payouts += 1;
-            for payee in theirs {
+            for payee in attacker_payees {
                 self.receive(payee.address.clone(), payee.transfer_atomic, false);
             }
-        } else if self.books.view().payouts_paused().unwrap().is_none() {
+        } else if self.ledger.view().payouts_paused().unwrap().is_none() {
             // A payee was put on hold.
             assert!(self.run(release_payout(payout_id)));
         }
@@ -224,11 +226,11 @@ impl Pool {
     }
 
     fn receive(&mut self, miner: String, amount_atomic: u64, is_fiat: bool) {
-        self.receipts.push(Receipt { time_ms: self.books.now_ms, miner, amount_atomic, is_fiat });
+        self.receipts.push(Receipt { time_ms: self.ledger.now_ms, miner, amount_atomic, is_fiat });
     }
 }
 
 /// Returns whether the honest operators will reject a payout.
 pub fn is_suspect(payout: &Payout) -> bool {
-    payout.awaits_approval() && payout.payees.iter().any(|it| is_theirs(&it.address))
+    payout.awaits_approval() && payout.payees.iter().any(|it| is_attacker_address(&it.address))
 }

@@ -2,14 +2,14 @@
 //! value goes against it.
 
 use super::pool::{COIN, LIMIT};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 /// The largest sale, in cents, that stays below both approval limits.
 const SMALL_SALE_MINOR: u64 = 950;
 
 /// Returns the settings with the row's field set to test value 0 or 1.
-pub fn altered(present: &Settings, row: &str, choice: usize) -> Settings {
-    let mut settings = present.clone();
+pub fn with_altered_field(current: &Settings, row: &str, choice: usize) -> Settings {
+    let mut settings = current.clone();
     match row.split_once('.').unwrap() {
         ("Incentives", field) => {
             alter_incentives(settings.incentives.get_or_insert_default(), field, choice);

@@ -16,8 +16,8 @@ use raftpool_ledger::{COMMAND_VERSION, EntryContext, apply};
 
 use super::commands::owner_change;
 use super::pool::{HOLDER, Pool, REWARD};
-use super::settings::altered;
-use crate::users::books::*;
+use super::settings::with_altered_field;
+use crate::users::fixture::*;
 
 /// A command with empty fields for every row that is not a field.
 pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
@@ -72,8 +72,8 @@ pub fn observe(
     before: &Accounts,
     after: &Accounts,
 ) -> Option<(&'static str, Effect)> {
-    let gone = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
-    let observed = if gone(before) != gone(after) {
+    let outflows = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
+    let observed = if outflows(before) != outflows(after) {
         Effect::Payment
     } else if before != after {
         Effect::Transfer
@@ -99,7 +99,7 @@ fn every_row_is_reached_by_a_command() {
 }
 
 #[test]
-fn exactly_the_rows_that_say_so_move_funds() {
+fn rows_move_funds_exactly_as_declared() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     use_rare_paths(&mut pool);
     let mut state = MemoryState::default();
@@ -121,17 +121,17 @@ fn exactly_the_rows_that_say_so_move_funds() {
 /// Exercises the paths that move no funds in the recorded log.
 fn use_rare_paths(pool: &mut Pool) {
     let (backup, sale) = loop {
-        let backup = pool.books.state.clone();
+        let backup = pool.ledger.state.clone();
         pool.round();
-        if let Some(sale) = pool.books.view().open_sales().unwrap().pop() {
+        if let Some(sale) = pool.ledger.view().open_sales().unwrap().pop() {
             break (backup, sale);
         }
         assert!(pool.counts.rounds < 20);
     };
-    let present = std::mem::replace(&mut pool.books.state, backup);
+    let current = std::mem::replace(&mut pool.ledger.state, backup);
     assert!(pool.run(pause_gateway(Provider::Paypal, true)));
     assert!(pool.run(record_sale(&sale, SaleState::Paid)));
-    pool.books.state = present;
+    pool.ledger.state = current;
     pool.round();
     assert!(pool.run(note_refund(sale.id, 100)));
     assert!(pool.run(settle_refund(sale.id, 100, Account::Bought)));
@@ -140,7 +140,7 @@ fn use_rare_paths(pool: &mut Pool) {
 
     let share = |number| sample_share(&format!("m{number}"), 1, 1_000);
     let shares = (0..=MINERS_PER_STEP).map(share).collect();
-    assert!(pool.run(credit_shares(pool.books.index, shares)));
+    assert!(pool.run(credit_shares(pool.ledger.index, shares)));
     assert!(pool.run(record_block([1; 32], 100, share(0))));
     assert!(pool.run(settle_block([1; 32], REWARD, 100)));
     assert!(pool.run(distribute_block([1; 32])));
@@ -154,14 +154,14 @@ fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
         let change = Change::MakeCredential(sample_credential(kind, text));
         assert!(pool.run(as_user("old", change)));
     }
-    pool.books.now_ms += HOUR_MS;
+    pool.ledger.now_ms += HOUR_MS;
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "fresh"));
     let wallet = pool.sign("a").owner_session_hash;
     [hash("link"), hash("token"), hash("old"), hash("fresh"), wallet]
 }
 
 #[test]
-fn each_credential_makes_the_changes_of_the_table_and_no_others() {
+fn credential_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     let credentials = credentials(&mut pool);
     for path in PATHS {
@@ -184,11 +184,11 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
                 other => panic!("{other:?} carries no credential"),
             });
             let is_by_user = matches!(body, Body::ByUser(_));
-            let command = raftpool_ledger::compose("test", pool.books.now_ms, body);
-            match pool.books.view().refusal_of(&command).unwrap() {
-                Some(Rejection::User(SessionOver | SessionNeeded | StepUpNeeded)) => false,
+            let command = raftpool_ledger::compose("test", pool.ledger.now_ms, body);
+            match pool.ledger.view().preview_rejection(&command).unwrap() {
+                Some(Rejection::User(SessionExpired | SessionNeeded | StepUpNeeded)) => false,
                 // For `OwnAddress`, this rejects the empty signature and not the credential.
-                Some(Rejection::OwnerSessionOver) => is_by_user,
+                Some(Rejection::OwnerSessionExpired) => is_by_user,
                 _ => true,
             }
         };
@@ -197,18 +197,18 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
 }
 
 #[test]
-fn an_owner_changes_the_settings_of_the_table_and_no_others() {
+fn owner_settings_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     assert!(pool.run(create_user(10, "ann", Role::Owner)));
     assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
-    let (present, now_ms) = (pool.settings(), pool.books.now_ms);
+    let (current, now_ms) = (pool.settings(), pool.ledger.now_ms);
     let is_accepted = |body| {
         let command = raftpool_ledger::compose("ann", now_ms, body);
-        pool.books.view().refusal_of(&command).unwrap().is_none()
+        pool.ledger.view().preview_rejection(&command).unwrap().is_none()
     };
     for path in PATHS.iter().filter(|path| is_setting(path)) {
-        let wanted = [0, 1].map(|choice| altered(&present, path.name, choice));
-        let changes = wanted.into_iter().filter(|it| *it != present);
+        let candidates = [0, 1].map(|choice| with_altered_field(&current, path.name, choice));
+        let changes = candidates.into_iter().filter(|it| *it != current);
         let valid = changes.map(change_settings);
         let valid = valid.filter(|body| is_accepted(body.clone()));
         let in_panel = Vec::from_iter(valid.map(|body| is_accepted(as_operator("ann", body))));

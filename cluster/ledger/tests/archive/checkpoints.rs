@@ -21,13 +21,13 @@ fn resume(state: &MemoryState, checkpoint: Option<&Checkpoint>) -> (Checkpoint, 
 }
 
 fn keys(pool: &Pool, kind: u8) -> Vec<Vec<u8>> {
-    let all = pool.books.state.pairs().keys();
+    let all = pool.ledger.state.pairs().keys();
     all.filter(|key| key[4] == kind).cloned().collect()
 }
 
 /// Returns whether an incremental and a full verification each detect the deletion of a record.
-fn is_missed(pool: &Pool, checkpoint: &Checkpoint, key: &[u8]) -> (bool, bool) {
-    let mut damaged = pool.books.state.clone();
+fn detects_deletion(pool: &Pool, checkpoint: &Checkpoint, key: &[u8]) -> (bool, bool) {
+    let mut damaged = pool.ledger.state.clone();
     damaged.commit([(key.to_vec(), None)].into());
     let incremental = verify_from(&damaged, Some(checkpoint), &mut |_, _| ()).unwrap();
     let full = verify(&damaged).unwrap();
@@ -37,17 +37,18 @@ fn is_missed(pool: &Pool, checkpoint: &Checkpoint, key: &[u8]) -> (bool, bool) {
 #[track_caller]
 fn check_oldest_and_newest(pool: &Pool, checkpoint: &Checkpoint, kind: u8) {
     let keys = keys(pool, kind);
-    let found = [keys.first(), keys.last()].map(|key| is_missed(pool, checkpoint, key.unwrap()));
+    let found =
+        [keys.first(), keys.last()].map(|key| detects_deletion(pool, checkpoint, key.unwrap()));
     assert_eq!(found, [(false, true), (true, true)], "{kind:x}");
 }
 
 #[test]
-fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
+fn only_a_full_pass_detects_corruption_before_the_checkpoint() {
     let mut pool = Pool::new(CoinId::DEFAULT);
     while pool.segments().first().map(|it| it.stage) != Some(Stage::Pruned) {
-        pool.books.done(pool.next().unwrap());
+        pool.ledger.apply_ok(pool.next().unwrap());
     }
-    let (january, _) = resume(&pool.books.state, None);
+    let (january, _) = resume(&pool.ledger.state, None);
     pool.catch_up();
     // Blocks and their hashes, payouts, and transactions and their hashes.
     for kind in [0x30, 0x31, 0x40, 0x41, 0x42] {
@@ -55,11 +56,11 @@ fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
     }
     // The first miner's summaries of January and February.
     let summaries = keys(&pool, 0x92);
-    assert_eq!(is_missed(&pool, &january, &summaries[0]), (false, true));
-    assert_eq!(is_missed(&pool, &january, &summaries[1]), (true, true));
+    assert_eq!(detects_deletion(&pool, &january, &summaries[0]), (false, true));
+    assert_eq!(detects_deletion(&pool, &january, &summaries[1]), (true, true));
 
-    let (february, _) = resume(&pool.books.state, Some(&january));
-    assert_eq!(is_missed(&pool, &february, &summaries[1]), (false, true));
+    let (february, _) = resume(&pool.ledger.state, Some(&january));
+    assert_eq!(detects_deletion(&pool, &february, &summaries[1]), (false, true));
     // Bonus parts, segments and credit summaries. The last day's credits were paid in March.
     for kind in [0x88, 0x91, 0x93] {
         check_oldest_and_newest(&pool, &february, kind);
@@ -67,11 +68,11 @@ fn damage_after_a_checkpoint_is_found_and_earlier_damage_needs_a_full_pass() {
 }
 
 #[test]
-fn a_checkpoint_from_before_a_move_to_another_wallet_stays_usable() {
+fn checkpoint_survives_wallet_move() {
     let mut pool = Pool::new(CoinId::DEFAULT);
     pool.catch_up();
-    let (before, _) = resume(&pool.books.state, None);
-    let view = pool.books.view();
+    let (before, _) = resume(&pool.ledger.state, None);
+    let view = pool.ledger.view();
     assert!(view.payout_nonce_floor().unwrap() > 0);
     let command = MoveWallet {
         network: view.settings().unwrap().unwrap().network,
@@ -79,52 +80,52 @@ fn a_checkpoint_from_before_a_move_to_another_wallet_stays_usable() {
         defunct_payout_ids: view.executable_abandoned_ids().unwrap(),
         reason: "test".into(),
     };
-    pool.books.done(Body::MoveWallet(command));
-    let (after, is_incremental) = resume(&pool.books.state, Some(&before));
+    pool.ledger.apply_ok(Body::MoveWallet(command));
+    let (after, is_incremental) = resume(&pool.ledger.state, Some(&before));
     assert!(is_incremental);
-    assert!(resume(&pool.books.state, Some(&after)).1);
+    assert!(resume(&pool.ledger.state, Some(&after)).1);
 }
 
 #[test]
 fn a_checkpoint_covers_the_commissions_of_pruned_months() {
-    let mut books = Books::on(MONDAY, rules());
-    books.done(change_settings(keeping(100)));
-    books.mine("payee", 1);
-    books.mine("a", 1);
-    books.end_day();
-    books.refer(1, "payee");
-    books.bind("a", 1);
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    ledger.apply_ok(change_settings(retention_settings(100)));
+    ledger.mine("payee", 1);
+    ledger.mine("a", 1);
+    ledger.end_day();
+    ledger.refer(1, "payee");
+    ledger.bind("a", 1);
     for _ in MONDAY..FEBRUARY + 102 {
-        books.mine("a", 1);
-        books.end_day();
+        ledger.mine("a", 1);
+        ledger.end_day();
     }
     let archive = MemoryArchive::default();
-    let mut pool = Pool { books, archive };
+    let mut pool = Pool { ledger, archive };
     pool.catch_up();
-    let (first, _) = resume(&pool.books.state, None);
-    let (second, is_incremental) = resume(&pool.books.state, Some(&first));
+    let (first, _) = resume(&pool.ledger.state, None);
+    let (second, is_incremental) = resume(&pool.ledger.state, Some(&first));
     assert!(is_incremental && second == first);
     check_oldest_and_newest(&pool, &second, 0x86);
 }
 
 #[test]
-fn a_checkpoint_follows_pruning_and_survives_late_changes_and_a_restore() {
+fn checkpoint_survives_pruning_late_changes_and_restore() {
     let mut pool = Pool::new(CoinId::DEFAULT);
-    let backup = pool.books.state.clone();
+    let backup = pool.ledger.state.clone();
     let (mut checkpoint, _) = resume(&backup, None);
     while let Some(body) = pool.next() {
-        pool.books.done(body);
-        let (next, is_incremental) = resume(&pool.books.state, Some(&checkpoint));
-        assert!(is_incremental, "index {}", pool.books.index);
+        pool.ledger.apply_ok(body);
+        let (next, is_incremental) = resume(&pool.ledger.state, Some(&checkpoint));
+        assert!(is_incremental, "index {}", pool.ledger.index);
         checkpoint = next;
     }
     resume(&backup, Some(&checkpoint));
 
     let reopen = Body::ReopenBlock(ReopenBlock { hash: vec![3; 32], reason: "test".into() });
     for body in [confirm(2), reopen, settle_block([3; 32], 500_000, 3)] {
-        let outcome = pool.books.run(body);
+        let outcome = pool.ledger.run(body);
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
-        (checkpoint, _) = resume(&pool.books.state, Some(&checkpoint));
-        assert!(resume(&pool.books.state, Some(&checkpoint)).1);
+        (checkpoint, _) = resume(&pool.ledger.state, Some(&checkpoint));
+        assert!(resume(&pool.ledger.state, Some(&checkpoint)).1);
     }
 }

@@ -13,11 +13,11 @@ pub const MARCH: u64 = FEBRUARY + 28;
 pub const ALL: usize = usize::MAX;
 
 pub struct Pool {
-    pub books: Books,
+    pub ledger: TestLedger,
     pub archive: MemoryArchive,
 }
 
-pub fn keeping(history_days: u32) -> Settings {
+pub fn retention_settings(history_days: u32) -> Settings {
     Settings { history_days, payout_payees_max: 15, ..settings(rules()) }
 }
 
@@ -31,49 +31,49 @@ impl Pool {
     }
 
     pub fn finalized(coin: CoinId, version: u32) -> Self {
-        let mut books = Books::finalized_on(MONDAY + 20, rules(), version);
+        let mut ledger = TestLedger::finalized_on(MONDAY + 20, rules(), version);
         if !coin.is_default() {
-            books.done(add_coin(sample_coin(), sample_coin_settings()));
-            books.coin = coin;
-            books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
+            ledger.apply_ok(add_coin(sample_coin(), sample_coin_settings()));
+            ledger.coin = coin;
+            ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
         }
-        books.done(change_settings(keeping(100)));
+        ledger.apply_ok(change_settings(retention_settings(100)));
         let archive = MemoryArchive::default();
-        let mut pool = Self { books, archive };
+        let mut pool = Self { ledger, archive };
         for miner in ["a", "b", "idle"] {
-            pool.books.mine(miner, 70);
+            pool.ledger.mine(miner, 70);
         }
         if coin.is_default() {
-            pool.books.own_all(1, &["a", "b"]);
+            pool.ledger.own_all(1, &["a", "b"]);
         }
         pool.block(1, true);
         let crowd = (0..RECORDS_PER_STEP + 9).map(|it| sample_share(&format!("m{it}"), 1, 1_000));
-        pool.books.credit_all(crowd.collect());
+        pool.ledger.credit_all(crowd.collect());
         pool.block(2, true);
         pool.block(3, false);
         pool.pay(1, true);
         pool.pay(2, false);
         for day in MONDAY + 21..MARCH + 102 {
-            pool.books.now_ms = day * DAY_MS;
+            pool.ledger.now_ms = day * DAY_MS;
             while pool.read(|view| view.is_credit_due(day * DAY_MS).unwrap()) {
-                pool.books.done(STEP);
+                pool.ledger.apply_ok(STEP);
             }
-            pool.books.mine("a", 3);
-            pool.books.mine("b", 1 + day % 2);
+            pool.ledger.mine("a", 3);
+            pool.ledger.mine("b", 1 + day % 2);
             if day == FEBRUARY + 3 || day == MARCH + 90 {
                 let number = if day < MARCH { 3 } else { 4 };
                 pool.block(number + 1, true);
                 pool.pay(number, true);
             }
         }
-        pool.books.mine("new", 1);
+        pool.ledger.mine("new", 1);
         pool
     }
 
     fn block(&mut self, number: u8, is_settled: bool) {
         let (hash, share) = ([number; 32], sample_share("a", 10, 1_000));
-        self.books.done(record_block(hash, number.into(), share));
-        self.books.done(match is_settled {
+        self.ledger.apply_ok(record_block(hash, number.into(), share));
+        self.ledger.apply_ok(match is_settled {
             true => settle_block(hash, 900_000_007, number.into()),
             false => Body::OrphanBlock(OrphanBlock {
                 hash: hash.to_vec(),
@@ -83,7 +83,7 @@ impl Pool {
             }),
         });
         if is_settled {
-            self.books.done(distribute_block(hash));
+            self.ledger.apply_ok(distribute_block(hash));
         }
     }
 
@@ -94,14 +94,14 @@ impl Pool {
             debit_atomic: 2_020,
             transfer_atomic: 2_000,
         };
-        self.books.done(Body::ReservePayout(ReservePayout {
+        self.ledger.apply_ok(Body::ReservePayout(ReservePayout {
             payout_id,
             nonce: payout_id,
             payees: vec![payee("a"), payee("b")],
             term: 1,
             ..ReservePayout::default()
         }));
-        self.books.done(Body::SignPayout(SignPayout {
+        self.ledger.apply_ok(Body::SignPayout(SignPayout {
             payout_id,
             tx_hash: vec![id; 32],
             tx: vec![id; 50],
@@ -110,7 +110,7 @@ impl Pool {
             ..SignPayout::default()
         }));
         if is_confirmed {
-            return self.books.done(confirm(id));
+            return self.ledger.apply_ok(confirm(id));
         }
         let pause = |paused| {
             Body::PausePayouts(PausePayouts {
@@ -119,18 +119,18 @@ impl Pool {
                 ..PausePayouts::default()
             })
         };
-        self.books.done(pause(true));
-        self.books.done(Body::AbandonPayout(AbandonPayout {
+        self.ledger.apply_ok(pause(true));
+        self.ledger.apply_ok(Body::AbandonPayout(AbandonPayout {
             payout_id,
             reason: "test".into(),
             ..AbandonPayout::default()
         }));
-        self.books.done(pause(false));
+        self.ledger.apply_ok(pause(false));
     }
 
     pub fn read<T>(&self, query: impl FnOnce(&LedgerView<'_>) -> T) -> T {
-        let state = ArchivedState::new(&self.books.state, &self.archive);
-        query(&LedgerView::new(&CoinState::new(&state, self.books.coin)))
+        let state = ArchivedState::new(&self.ledger.state, &self.archive);
+        query(&LedgerView::new(&CoinState::new(&state, self.ledger.coin)))
     }
 
     pub fn next(&self) -> Option<Body> {
@@ -139,7 +139,7 @@ impl Pool {
 
     pub fn catch_up(&mut self) {
         while let Some(body) = self.next() {
-            self.books.done(body);
+            self.ledger.apply_ok(body);
         }
     }
 
@@ -152,13 +152,13 @@ impl Pool {
         self.read(|view| {
             let mut all = journal(view);
             for miner in ["a", "b", "idle", "m7", "new"] {
-                all.extend(of_miner(view, miner));
+                all.extend(miner_history(view, miner));
             }
             for block in view.blocks(None, ALL).unwrap() {
                 let parts = view.block_parts(&block.hash, 999, Some(1), 1_030).unwrap();
                 assert!(block.number != 2 || parts.len() == 1_030);
                 let weights = view.weights_around(block.number, 1).unwrap();
-                all.push(format!("{parts:?} {:?}", weights.map(|it| it.of(1))));
+                all.push(format!("{parts:?} {:?}", weights.map(|it| it.weight(1))));
             }
             for payout in view.payouts(None, ALL).unwrap() {
                 all.push(format!("{:?} {:?}", payout.payees, payout.status));
@@ -198,7 +198,7 @@ fn journal(view: &LedgerView<'_>) -> Vec<String> {
     all
 }
 
-fn of_miner(view: &LedgerView<'_>, miner: &str) -> [String; 7] {
+fn miner_history(view: &LedgerView<'_>, miner: &str) -> [String; 7] {
     let days = SeriesQuery { step: Step::Day, since_ms: 0, before_ms: u64::MAX };
     let lines = view.statement(miner, None, ALL).unwrap();
     let before = lines.get(lines.len() * 2 / 3).map(|(entry, _)| entry.index);

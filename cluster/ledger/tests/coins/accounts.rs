@@ -5,106 +5,106 @@ use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view;
 
 use super::{FIRST, SECOND, both, solo_block, two_coins, with_second};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
-fn addresses(books: &Books) -> [Vec<String>; 2] {
-    let user = books.user();
+fn addresses(ledger: &TestLedger) -> [Vec<String>; 2] {
+    let user = ledger.user();
     let of = |coin: CoinId| addresses_in(&user, coin).map(|it| it.miner.clone()).collect();
     [of(FIRST), of(SECOND)]
 }
 
 #[test]
 fn one_session_follows_owns_and_groups_the_addresses_of_both_coins() {
-    let mut books = two_coins();
+    let mut ledger = two_coins();
     let unknown = Rejection::UnknownMiner("b".into());
-    books.refused(follow_address("s", "b"), unknown);
-    books.own("s", "x");
-    assert_eq!(addresses(&books), [["a"], ["x"]]);
-    books.done(Body::ChangeByOwner(change_terms("s", "x")));
+    ledger.assert_rejected(follow_address("s", "b"), unknown);
+    ledger.own("s", "x");
+    assert_eq!(addresses(&ledger), [["a"], ["x"]]);
+    ledger.apply_ok(Body::ChangeByOwner(change_terms("s", "x")));
 
-    books.coin = FIRST;
-    books.invalid(Body::ChangeByOwner(change_terms("s", "x")), "miner");
-    books.done(make_group("s", 1, "hall", &[]));
-    books.done(place_workers("s", 1, "x", &["w"]));
-    let user = books.user();
-    let [_, worker] = both(&books, |view| view.user_worker(&user, "x", "w"));
+    ledger.coin = FIRST;
+    ledger.assert_invalid(Body::ChangeByOwner(change_terms("s", "x")), "miner");
+    ledger.apply_ok(create_group("s", 1, "hall", &[]));
+    ledger.apply_ok(assign_workers("s", 1, "x", &["w"]));
+    let user = ledger.user();
+    let [_, worker] = both(&ledger, |view| view.user_worker(&user, "x", "w"));
     assert_eq!(worker.unwrap().group_id, Some(1));
 
-    books.done(change(Change::UnfollowAddress("x".into())));
-    assert!(addresses(&books)[1].is_empty());
+    ledger.apply_ok(change(Change::UnfollowAddress("x".into())));
+    assert!(addresses(&ledger)[1].is_empty());
     let secure = Change::SecureAccount(b"\0\0\0\x01new".to_vec());
-    books.done(change(secure));
-    assert!(addresses(&books)[1].is_empty());
-    books.coin = SECOND;
-    assert_eq!(books.reset_by_wallet("x"), Outcome::Done);
+    ledger.apply_ok(change(secure));
+    assert!(addresses(&ledger)[1].is_empty());
+    ledger.coin = SECOND;
+    assert_eq!(ledger.reset_by_wallet("x"), Outcome::Done);
 }
 
 #[test]
-fn a_proof_in_one_coin_takes_no_address_of_another() {
-    let mut books = two_coins();
-    books.work("a", &["w"]);
-    let (session, proof) = (books.join(2), books.sign("a"));
-    books.invalid(as_user(&session, Change::OwnAddress(proof)), "miner");
-    books.invalid(follow_address(&session, "a"), "miner");
+fn ownership_proof_is_not_valid_across_coins() {
+    let mut ledger = two_coins();
+    ledger.work("a", &["w"]);
+    let (session, proof) = (ledger.register(2), ledger.sign("a"));
+    ledger.assert_invalid(as_user(&session, Change::OwnAddress(proof)), "miner");
+    ledger.assert_invalid(follow_address(&session, "a"), "miner");
 }
 
 #[test]
-fn work_in_any_coin_keeps_an_account() {
-    let mut books = two_coins();
-    books.done(follow_address("s", "x"));
-    books.pass(300 * DAY_MS);
-    books.work("x", &["w"]);
-    books.coin = FIRST;
-    books.pass(100 * DAY_MS);
-    books.pass(8 * DAY_MS);
-    assert!(books.view().user(1).unwrap().is_some());
+fn work_in_any_coin_keeps_an_account_active() {
+    let mut ledger = two_coins();
+    ledger.apply_ok(follow_address("s", "x"));
+    ledger.advance(300 * DAY_MS);
+    ledger.work("x", &["w"]);
+    ledger.coin = FIRST;
+    ledger.advance(100 * DAY_MS);
+    ledger.advance(8 * DAY_MS);
+    assert!(ledger.view().user(1).unwrap().is_some());
 }
 
 #[test]
-fn pool_wide_settings_hold_under_every_coin() {
-    let mut books = Books::new();
-    books.done(create_user(2, "owner", Role::Owner));
-    books.done(log_in(2, CredentialKind::PanelSession, "panel"));
-    books.done(change_settings(Settings {
+fn pool_wide_settings_apply_to_every_coin() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(create_user(2, "owner", Role::Owner));
+    ledger.apply_ok(log_in(2, CredentialKind::PanelSession, "panel"));
+    ledger.apply_ok(change_settings(Settings {
         registration: Registration::Closed.into(),
         operator_second_factor: SecondFactorRule::Required.into(),
         ..sample_settings()
     }));
-    let mut books = with_second(books, sample_coin_settings());
-    books.refused(register_user(3, "late", "late"), RegistrationClosed);
-    books.author = "owner".into();
-    books.refused(as_operator("panel", hold("x", true)), OperatorFactorNeeded);
+    let mut ledger = with_second(ledger, sample_coin_settings());
+    ledger.assert_rejected(register_user(3, "late", "late"), RegistrationClosed);
+    ledger.author = "owner".into();
+    ledger.assert_rejected(as_operator("panel", hold("x", true)), OperatorFactorNeeded);
 }
 
 #[test]
-fn an_operator_approves_in_each_coin_and_a_suspension_withdraws_both_approvals() {
+fn suspension_withdraws_operator_approvals_in_every_coin() {
     let settings = Settings {
         payout_approval_above_atomic: Some(1_000),
         payout_two_approvals: true,
         ..sample_coin_settings()
     };
-    let mut books = Books::new();
-    books.done(change_settings(settings.clone()));
-    let mut books = with_second(books, settings);
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(change_settings(settings.clone()));
+    let mut ledger = with_second(ledger, settings);
     for (id, name, role) in [(2, "cashier", Role::Cashier), (3, "owner", Role::Owner)] {
-        books.done(create_user(id, name, role));
-        books.done(log_in(id, CredentialKind::PanelSession, name));
+        ledger.apply_ok(create_user(id, name, role));
+        ledger.apply_ok(log_in(id, CredentialKind::PanelSession, name));
     }
-    let approved = |books: &Books| {
-        both(books, |view| Ok(view.payout(1)?.is_some_and(|it| it.first_approval.is_some())))
+    let approved = |ledger: &TestLedger| {
+        both(ledger, |view| Ok(view.payout(1)?.is_some_and(|it| it.first_approval.is_some())))
     };
-    books.author = "cashier".into();
+    ledger.author = "cashier".into();
     for (coin, expected) in [(FIRST, [true, false]), (SECOND, [true, true])] {
-        books.coin = coin;
-        books.reserve(1);
+        ledger.coin = coin;
+        ledger.reserve(1);
         let approve = Body::ApprovePayout(ApprovePayout { payout_id: 1, reason: "test".into() });
-        books.done(as_operator("cashier", approve));
-        assert_eq!(approved(&books), expected);
+        ledger.apply_ok(as_operator("cashier", approve));
+        assert_eq!(approved(&ledger), expected);
     }
-    books.author = "owner".into();
-    books.done(as_operator("owner", manage_user(2, Action::Suspend(true))));
-    assert_eq!(approved(&books), [false; 2]);
-    let [first, second] = both(&books, |view| Ok(view.audits(None, 1)?.remove(0)));
+    ledger.author = "owner".into();
+    ledger.apply_ok(as_operator("owner", manage_user(2, Action::Suspend(true))));
+    assert_eq!(approved(&ledger), [false; 2]);
+    let [first, second] = both(&ledger, |view| Ok(view.audits(None, 1)?.remove(0)));
     assert!(matches!(first.change, view::Change::UserManaged(_)));
     assert_eq!(first.author_id, Some(3));
     assert_eq!(second.change, view::Change::PayoutApproved { payout_id: 1 });
@@ -112,78 +112,78 @@ fn an_operator_approves_in_each_coin_and_a_suspension_withdraws_both_approvals()
 
 #[test]
 fn notifications_and_reports_of_different_coins_are_never_merged() {
-    let books = Books::with_contact(Channel::Email);
-    let mut books = with_second(books, sample_coin_settings());
-    books.done(follow_address("s", "x"));
+    let ledger = TestLedger::with_contact(Channel::Email);
+    let mut ledger = with_second(ledger, sample_coin_settings());
+    ledger.apply_ok(follow_address("s", "x"));
     for (coin, miner) in [(FIRST, "a"), (SECOND, "x")] {
-        books.coin = coin;
-        books.done(hold(miner, true));
+        ledger.coin = coin;
+        ledger.apply_ok(hold(miner, true));
         let mut offline = finding(NoticeKind::WorkerSilent, "w");
         offline.fact.as_mut().unwrap().miner = miner.into();
-        books.done(raise(vec![offline]));
+        ledger.apply_ok(raise(vec![offline]));
     }
-    books.sweep();
-    let notices = books.notices();
+    ledger.sweep();
+    let notifications = ledger.notifications();
     for kind in [NoticeKind::PayoutHeld, NoticeKind::WorkerSilent] {
-        let of_kind = notices.iter().filter(|notice| notice.kind() == kind);
+        let of_kind = notifications.iter().filter(|notification| notification.kind() == kind);
         let coins = of_kind.map(|it| (it.coin, it.facts[0].coin, it.facts.len()));
         assert_eq!(Vec::from_iter(coins), [(2, 2, 1), (0, 0, 1)], "{kind:?}");
     }
-    let reports = |books: &Books| both(books, |view| Ok(view.reports(1)?.len()));
-    assert_eq!(reports(&books), [1, 1]);
-    books.coin = FIRST;
-    books.done(raise(vec![finding(NoticeKind::WorkerBack, "w")]));
-    assert_eq!(reports(&books), [0, 1]);
-    books.done(change(Change::DeleteUser(true)));
-    assert_eq!(reports(&books), [0, 0]);
+    let reports = |ledger: &TestLedger| both(ledger, |view| Ok(view.reports(1)?.len()));
+    assert_eq!(reports(&ledger), [1, 1]);
+    ledger.coin = FIRST;
+    ledger.apply_ok(raise(vec![finding(NoticeKind::WorkerBack, "w")]));
+    assert_eq!(reports(&ledger), [0, 1]);
+    ledger.apply_ok(change(Change::DeleteUser(true)));
+    assert_eq!(reports(&ledger), [0, 0]);
 }
 
 #[test]
 fn one_referral_code_earns_a_commission_in_each_coin() {
-    let books = Books::established(raftpool_ledger::COMMAND_VERSION);
+    let ledger = TestLedger::established(raftpool_ledger::COMMAND_VERSION);
     let settings = Settings {
-        incentives: books.view().settings().unwrap().unwrap().incentives,
+        incentives: ledger.view().settings().unwrap().unwrap().incentives,
         ..sample_coin_settings()
     };
-    let mut books = with_second(books, settings);
-    let referrers = |books: &Books| both(books, |view| Ok(view.referrer(1)?.unwrap()));
-    assert_eq!(referrers(&books).map(|it| it.code), ["farmcode"; 2]);
-    books.log_in("t");
-    books.refused(set_payee("t", "a"), NotFollowed("a".into()));
-    books.done(follow_address("t", "x"));
-    books.done(set_payee("t", "x"));
+    let mut ledger = with_second(ledger, settings);
+    let referrers = |ledger: &TestLedger| both(ledger, |view| Ok(view.referrer(1)?.unwrap()));
+    assert_eq!(referrers(&ledger).map(|it| it.code), ["farmcode"; 2]);
+    ledger.log_in("t");
+    ledger.assert_rejected(set_payee("t", "a"), NotFollowed("a".into()));
+    ledger.apply_ok(follow_address("t", "x"));
+    ledger.apply_ok(set_payee("t", "x"));
     // The code already earns in the first coin, so that coin's payee must consent.
-    books.pass(2 * DAY_MS);
-    assert_eq!(referrers(&books).map(|it| it.payee), ["a", ""]);
-    books.invalid(sign_payee(1, "x", "x"), "signer");
-    books.invalid(sign_payee(1, "a", "x"), "signer");
-    books.coin = FIRST;
-    books.done(sign_payee(1, "a", "x"));
+    ledger.advance(2 * DAY_MS);
+    assert_eq!(referrers(&ledger).map(|it| it.payee), ["a", ""]);
+    ledger.assert_invalid(sign_payee(1, "x", "x"), "signer");
+    ledger.assert_invalid(sign_payee(1, "a", "x"), "signer");
+    ledger.coin = FIRST;
+    ledger.apply_ok(sign_payee(1, "a", "x"));
     for (coin, miner, reward) in [(FIRST, "c", 100_000_000), (SECOND, "y", 600_000_000_000)] {
-        books.coin = coin;
+        ledger.coin = coin;
         let share = Share { referral_code: "farmcode".into(), ..sample_share(miner, 1, 100) };
-        solo_block(&mut books, 1, share, reward);
+        solo_block(&mut ledger, 1, share, reward);
     }
-    books.pass(DAY_MS);
+    ledger.advance(DAY_MS);
     for coin in [FIRST, FIRST, SECOND, SECOND] {
-        books.coin = coin;
-        books.done(Body::CreditMiners(CreditMiners {}));
+        ledger.coin = coin;
+        ledger.apply_ok(Body::CreditMiners(CreditMiners {}));
     }
     // A tenth of the fee of 0.5%.
-    let earned = referrers(&books).map(|it| it.earned_atomic);
+    let earned = referrers(&ledger).map(|it| it.earned_atomic);
     assert_eq!(earned, [50_000, 300_000_000]);
-    assert_eq!(referrers(&books).map(|it| it.payee), ["a", "x"]);
+    assert_eq!(referrers(&ledger).map(|it| it.payee), ["a", "x"]);
 
-    books.coin = SECOND;
-    books.log_in("u");
-    books.done(follow_address("u", "y"));
-    books.done(set_payee("u", "y"));
-    books.done(sign_payee(1, "x", "y"));
-    books.coin = FIRST;
+    ledger.coin = SECOND;
+    ledger.log_in("u");
+    ledger.apply_ok(follow_address("u", "y"));
+    ledger.apply_ok(set_payee("u", "y"));
+    ledger.apply_ok(sign_payee(1, "x", "y"));
+    ledger.coin = FIRST;
     let secure = Change::SecureAccount(b"\0\0\0\x01new".to_vec());
-    books.done(as_user("u", secure));
-    books.pass(2 * DAY_MS);
-    assert_eq!(referrers(&books).map(|it| it.payee), ["a", "x"]);
-    books.done(manage_user(1, Action::Delete(true)));
-    assert_eq!(both(&books, |view| view.referrer(1)), [None, None]);
+    ledger.apply_ok(as_user("u", secure));
+    ledger.advance(2 * DAY_MS);
+    assert_eq!(referrers(&ledger).map(|it| it.payee), ["a", "x"]);
+    ledger.apply_ok(manage_user(1, Action::Delete(true)));
+    assert_eq!(both(&ledger, |view| view.referrer(1)), [None, None]);
 }

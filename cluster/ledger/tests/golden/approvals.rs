@@ -5,7 +5,7 @@ use raftpool_ledger::command::{Account, CredentialKind, MoveFunds, Settings};
 use raftpool_ledger::testing::{as_operator, change_settings, log_in, sample_settings};
 
 /// Must run after the wallet move.
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let deposit = MoveFunds {
         from: Account::Deposits.into(),
         to: Account::Bonus.into(),

@@ -4,7 +4,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::testing::SAMPLE_COIN;
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let link = BrandLink { label: "Support".into(), url: "mailto:help@acme.example".into() };
     vec![Body::SetBranding(SetBranding {
         reason: "golden".into(),
@@ -20,7 +20,7 @@ pub fn story() -> Vec<Body> {
 }
 
 /// Requires command version 12 and a second coin.
-pub fn headline_of_another_coin() -> Body {
+pub fn second_coin_headline() -> Body {
     Body::SetBranding(SetBranding {
         reason: "golden".into(),
         headline: Some("Mine Monero with Acme".into()),

@@ -5,7 +5,7 @@ use raftpool_ledger::command::*;
 use raftpool_ledger::testing::*;
 
 /// `first_index` is the log index of the first of these commands.
-pub fn story(first_index: u64) -> Vec<Body> {
+pub fn scenario(first_index: u64) -> Vec<Body> {
     let reason = || "golden".to_owned();
     let adjust = |from: Account, to: Account, amount_atomic| {
         Body::MoveFunds(MoveFunds {

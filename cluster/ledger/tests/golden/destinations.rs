@@ -5,7 +5,7 @@ use raftpool_ledger::command::{ChangeByOwner, CredentialKind, Provider};
 use raftpool_ledger::testing::{log_in, sample_destination, sign_destination};
 use raftpool_ledger::users::credential_hash;
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     vec![
         log_in(110, CredentialKind::Session, "destination"),
         sample_destination("destination", "seller", Provider::Paypal, 8),

@@ -5,11 +5,11 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::*;
 
-use super::story::{settings, share};
+use super::scenario::{settings, share};
 
 pub const STEP: Body = Body::CreditMiners(CreditMiners {});
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let rules = Incentives {
         tiers: vec![
             FeeTier { hashrate_min: 0, days_min: 1, rebate_bps: 2_000 },

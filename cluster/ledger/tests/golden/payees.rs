@@ -7,7 +7,7 @@ use raftpool_ledger::command::{CredentialKind, Incentives, SetReferrer, Settings
 use raftpool_ledger::testing::*;
 
 /// Must run after the wallet move.
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
     // Minutes pass between commands, so each sensitive change needs a new session.
     let log_in = |session| log_in(145, CredentialKind::Session, session);

@@ -4,7 +4,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::{change_settings, sample_settings};
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let reason = || "golden".to_owned();
     let fund = |from: Account, to: Account| {
         Body::MoveFunds(MoveFunds {

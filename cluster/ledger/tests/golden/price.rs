@@ -4,7 +4,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Price, PriceAction, SetPrice};
 
 /// Requires command version 8.
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     let set = |action: PriceAction, price_nano, set_at_ms| {
         Body::SetPrice(SetPrice {
             action: action.into(),

@@ -4,7 +4,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, SaleResult};
 use raftpool_ledger::testing::{note_refund, note_sale, settle_refund};
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     vec![
         note_refund(1, 100),
         settle_refund(1, 100, Account::Unspecified),

@@ -44,7 +44,7 @@ fn lost_sale() -> Sale {
     }
 }
 
-pub fn story(before: &[Body]) -> Vec<Body> {
+pub fn scenario(before: &[Body]) -> Vec<Body> {
     let now_ms = time_after(before);
     let gateway = GatewaySettings { approval_above_minor: 0, ..sample_gateway() };
     let proof = AddressProof { miner: SELLER.into(), owner_session_hash: vec![11; 32] };

@@ -7,12 +7,12 @@ use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::*;
 
-pub fn story() -> Vec<Body> {
-    [account(), notices(), operators()].concat()
+pub fn scenario() -> Vec<Body> {
+    [account(), notifications(), operators()].concat()
 }
 
 /// Commands introduced in version 6.
-pub fn story_of_version_6() -> Vec<Body> {
+pub fn version_6_scenario() -> Vec<Body> {
     let source = Some(GuessSource { id: 9, is_panel: false });
     let resealed = Resealed {
         user_id: 40,
@@ -72,14 +72,14 @@ fn account() -> Vec<Body> {
         register_user(1, "farm", "s"),
         as_user("s", Change::OwnAddress(proof)),
         follow_address("s", "a"),
-        make_group("s", 1, "hall", &["h"]),
-        place_workers("s", 1, "a", &["w"]),
+        create_group("s", 1, "hall", &["h"]),
+        assign_workers("s", 1, "a", &["w"]),
         step_up(),
         as_user("s", Change::MakeCredential(link)),
         step_up(),
         add_contact("s", 1, Channel::Email, b"mailbox"),
         confirm_contact(1, 1),
-        switch_notices("s", NoticeKind::BlockFound, true),
+        set_notifications("s", NoticeKind::BlockFound, true),
         Body::CountMessage(CountMessage {
             user_id: 1,
             contact_id: 1,
@@ -97,15 +97,15 @@ fn account() -> Vec<Body> {
     ]
 }
 
-fn notices() -> Vec<Body> {
-    let fact = Fact {
+fn notifications() -> Vec<Body> {
+    let payload = Fact {
         kind: NoticeKind::WorkerSilent.into(),
         miner: "a".into(),
         worker: Some("w".into()),
         ..Fact::default()
     };
     let finding =
-        Finding { user_id: 1, key: b"silent".to_vec(), fact: Some(fact), ..Finding::default() };
+        Finding { user_id: 1, key: b"silent".to_vec(), fact: Some(payload), ..Finding::default() };
     let result = NoticeResult {
         notice_id: 1,
         claim_id: 7,

@@ -5,7 +5,7 @@ use raftpool_ledger::command::{FinalizeVersion, RecordWalletHistory, WalletFundi
 use raftpool_ledger::testing::sample_settings;
 
 /// Finalizes command version 12, which it requires.
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     vec![
         Body::FinalizeVersion(FinalizeVersion { version: 12, reason: "golden".into(), term: 1 }),
         Body::RecordWalletHistory(RecordWalletHistory {

@@ -4,7 +4,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{MoveWallet, PausePayouts, ReconcilePayouts};
 use raftpool_ledger::testing::sample_settings;
 
-pub fn story() -> Vec<Body> {
+pub fn scenario() -> Vec<Body> {
     vec![
         Body::MoveWallet(MoveWallet {
             network: sample_settings().network,

@@ -8,7 +8,7 @@ use rand::{Rng, SeedableRng};
 
 use super::pool::*;
 
-impl Books {
+impl TestLedger {
     fn miner(&self, address: &str) -> Miner {
         self.view().miner(address).unwrap().unwrap_or_default()
     }
@@ -16,11 +16,11 @@ impl Books {
     /// Applies the initial commands of a restored ledger.
     fn restore_on(&mut self, day: u64) {
         self.now_ms = day * DAY_MS + 1;
-        self.done(Body::BeginAnew(BeginAnew {
+        self.apply_ok(Body::BeginAnew(BeginAnew {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));
-        self.done(pause(true));
+        self.apply_ok(pause(true));
     }
 
     /// Reconciles one lost payout without a fee.
@@ -30,7 +30,7 @@ impl Books {
             address: (*address).into(),
             amount_atomic: *amount_atomic,
         };
-        self.done(Body::ReconcilePayouts(ReconcilePayouts {
+        self.apply_ok(Body::ReconcilePayouts(ReconcilePayouts {
             spend: Some(ExecutedSpend {
                 nonce,
                 tx_hash: hash(&format!("lost {nonce}")),
@@ -42,7 +42,7 @@ impl Books {
             stable_height: 0,
             reason: "test".into(),
         }));
-        self.done(pause(false));
+        self.apply_ok(pause(false));
     }
 }
 
@@ -60,27 +60,27 @@ fn reverse(index: u64) -> Body {
 }
 
 #[test]
-fn a_reversed_deposit_leaves_everybody_with_the_bonus_of_the_true_pot() {
+fn reversing_a_deposit_corrects_all_bonuses() {
     let week = |wrong_deposits: &[u64]| {
-        let mut books = Books::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
-        books.done(fill_pot(1_000));
+        let mut ledger = TestLedger::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
+        ledger.apply_ok(fund_bonus_pool(1_000));
         let mut indexes = Vec::new();
         for amount_atomic in wrong_deposits {
-            books.done(fill_pot(*amount_atomic));
-            indexes.push(books.index);
+            ledger.apply_ok(fund_bonus_pool(*amount_atomic));
+            indexes.push(ledger.index);
         }
         for (miner, hashrate) in [("a", 1), ("b", 2), ("c", 4)] {
-            books.mine(miner, hashrate);
+            ledger.mine(miner, hashrate);
         }
-        books.run_on(SUNDAY + 1);
+        ledger.run_on(SUNDAY + 1);
         // A later deposit must not compensate for the incorrect ones.
-        books.done(fill_pot(900_000_000_000));
+        ledger.apply_ok(fund_bonus_pool(900_000_000_000));
         for index in indexes {
-            books.done(reverse(index));
-            books.invalid(reverse(index), "index");
+            ledger.apply_ok(reverse(index));
+            ledger.assert_invalid(reverse(index), "index");
         }
-        let balances = ["a", "b", "c"].map(|miner| books.miner(miner).balance_atomic);
-        (balances, books.accounts())
+        let balances = ["a", "b", "c"].map(|miner| ledger.miner(miner).balance_atomic);
+        (balances, ledger.accounts())
     };
     let (balances, accounts) = week(&[]);
     assert_eq!(balances, [49_142, 98_285, 196_571]);
@@ -89,68 +89,68 @@ fn a_reversed_deposit_leaves_everybody_with_the_bonus_of_the_true_pot() {
 }
 
 #[test]
-fn a_deposit_that_came_after_the_bonus_is_reversed_without_touching_it() {
-    let mut books = Books::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
-    books.done(fill_pot(1_000));
-    books.mine("a", 1);
-    books.run_on(SUNDAY + 1);
-    books.done(fill_pot(5_000));
-    books.done(reverse(books.index));
-    assert_eq!(books.miner("a").balance_atomic, 50_000);
-    assert_eq!(books.accounts().bonus_atomic, 0);
+fn reversing_a_later_deposit_leaves_the_bonus_unchanged() {
+    let mut ledger = TestLedger::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
+    ledger.apply_ok(fund_bonus_pool(1_000));
+    ledger.mine("a", 1);
+    ledger.run_on(SUNDAY + 1);
+    ledger.apply_ok(fund_bonus_pool(5_000));
+    ledger.apply_ok(reverse(ledger.index));
+    assert_eq!(ledger.miner("a").balance_atomic, 50_000);
+    assert_eq!(ledger.accounts().bonus_atomic, 0);
 }
 
 /// The backup lacks the second day of `b`, so the restored ledger would give the whole bonus pool
 /// to `a`.
 #[test]
-fn a_pot_that_was_paid_out_before_the_restore_is_not_paid_again() {
-    let mut books = Books::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 2));
-    books.done(fill_pot(500_000));
-    books.mine("a", 1);
-    books.end_day();
-    books.mine("a", 1);
-    books.mine("b", 1);
-    books.run_on(SUNDAY);
-    let reserve_atomic = books.accounts().reserve_atomic;
+fn bonus_paid_before_restore_is_not_paid_again() {
+    let mut ledger = TestLedger::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 2));
+    ledger.apply_ok(fund_bonus_pool(500_000));
+    ledger.mine("a", 1);
+    ledger.end_day();
+    ledger.mine("a", 1);
+    ledger.mine("b", 1);
+    ledger.run_on(SUNDAY);
+    let reserve_atomic = ledger.accounts().reserve_atomic;
 
-    books.restore_on(SUNDAY + 1);
-    books.finish_run();
-    assert_eq!(books.accounts().bonus_atomic, 500_000, "the bonus is held");
-    books.reconcile(&[("a", 98_000 + 250_000), ("b", 98_000 + 250_000)]);
-    books.end_day();
-    for miner in ["a", "b"].map(|miner| books.miner(miner)) {
+    ledger.restore_on(SUNDAY + 1);
+    ledger.finish_run();
+    assert_eq!(ledger.accounts().bonus_atomic, 500_000, "the bonus is held");
+    ledger.reconcile(&[("a", 98_000 + 250_000), ("b", 98_000 + 250_000)]);
+    ledger.end_day();
+    for miner in ["a", "b"].map(|miner| ledger.miner(miner)) {
         assert_eq!((miner.earned_atomic, miner.balance_atomic), (348_000, 0));
     }
-    let accounts = books.accounts();
+    let accounts = ledger.accounts();
     assert_eq!((accounts.bonus_atomic, accounts.reconciled_atomic), (0, 0));
     assert_eq!(accounts.reserve_atomic, reserve_atomic - 49_000, "b's lost day");
 }
 
 #[test]
-fn a_held_bonus_that_nobody_was_paid_is_paid_after_the_restore() {
-    let mut books = Books::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
-    books.done(fill_pot(500_000));
-    books.mine("a", 1);
-    books.restore_on(SUNDAY + 1);
-    books.finish_run();
-    books.reconcile(&[("a", 49_000)]);
-    books.end_day();
-    assert_eq!(books.miner("a").balance_atomic, 500_000);
+fn unpaid_held_bonus_is_paid_after_restore() {
+    let mut ledger = TestLedger::on(MONDAY, only_bonus(BonusPeriod::Week, 0, 0));
+    ledger.apply_ok(fund_bonus_pool(500_000));
+    ledger.mine("a", 1);
+    ledger.restore_on(SUNDAY + 1);
+    ledger.finish_run();
+    ledger.reconcile(&[("a", 49_000)]);
+    ledger.end_day();
+    assert_eq!(ledger.miner("a").balance_atomic, 500_000);
 }
 
 /// The block settles again on the day of the restore, so its rebate comes after the reconciliation.
 #[test]
-fn a_rebate_that_was_paid_before_the_restore_is_not_credited_again() {
+fn rebate_paid_before_restore_is_not_credited_again() {
     for days_until_the_next_run in [1, 3] {
-        let mut books = Books::on(MONDAY, only_tiers(&[tier(0, 0, 4_000)]));
-        books.done(record_block([1; 32], 1, sample_share("a", 10, 100)));
-        let reserve_atomic = books.accounts().reserve_atomic;
-        books.restore_on(MONDAY + 1);
-        books.finish_run();
-        books.done(settle_block([1; 32], 1_000_000, 1));
-        books.reconcile(&[("a", 990_000 + 4_000)]);
-        books.run_on(MONDAY + 1 + days_until_the_next_run);
-        let (miner, accounts) = (books.miner("a"), books.accounts());
+        let mut ledger = TestLedger::on(MONDAY, only_tiers(&[tier(0, 0, 4_000)]));
+        ledger.apply_ok(record_block([1; 32], 1, sample_share("a", 10, 100)));
+        let reserve_atomic = ledger.accounts().reserve_atomic;
+        ledger.restore_on(MONDAY + 1);
+        ledger.finish_run();
+        ledger.apply_ok(settle_block([1; 32], 1_000_000, 1));
+        ledger.reconcile(&[("a", 990_000 + 4_000)]);
+        ledger.run_on(MONDAY + 1 + days_until_the_next_run);
+        let (miner, accounts) = (ledger.miner("a"), ledger.accounts());
         assert_eq!((miner.earned_atomic, miner.balance_atomic), (994_000, 0));
         assert_eq!((accounts.reserve_atomic, accounts.fees_pplns_atomic), (reserve_atomic, 6_000));
     }
@@ -158,13 +158,13 @@ fn a_rebate_that_was_paid_before_the_restore_is_not_credited_again() {
 
 #[test]
 fn rebates_of_later_days_are_not_offset_against_lost_work() {
-    let mut books = Books::on(MONDAY, only_tiers(&[tier(0, 0, 4_000)]));
-    books.restore_on(MONDAY + 1);
-    books.reconcile(&[("a", 490_000)]);
-    books.end_day();
-    books.mine("a", 1);
-    books.end_day();
-    assert_eq!(books.miner("a").balance_atomic, 49_400);
+    let mut ledger = TestLedger::on(MONDAY, only_tiers(&[tier(0, 0, 4_000)]));
+    ledger.restore_on(MONDAY + 1);
+    ledger.reconcile(&[("a", 490_000)]);
+    ledger.end_day();
+    ledger.mine("a", 1);
+    ledger.end_day();
+    assert_eq!(ledger.miner("a").balance_atomic, 49_400);
 }
 
 /// No correction may stop a node or unbalance the ledger, regardless of the preceding commands.
@@ -185,37 +185,37 @@ fn random_corrections_keep_every_invariant() {
     for seed in 0..60 {
         println!("seed {seed}");
         let mut random = StdRng::seed_from_u64(seed);
-        let mut books = Books::on(MONDAY, rules());
+        let mut ledger = TestLedger::on(MONDAY, rules());
         let mut moves = vec![1];
         for _ in 0..80 {
             let miner = ["a", "b", "c"][random.random_range(0..3)];
             let amount_atomic = random.random_range(1..200_000);
             let [from, to] = [(); 2].map(|()| accounts[random.random_range(0..accounts.len())]);
             match random.random_range(0..12) {
-                0..=2 => books.mine(miner, 1),
-                3 => books.run_on(books.now_ms / DAY_MS + random.random_range(1..5)),
+                0..=2 => ledger.mine(miner, 1),
+                3 => ledger.run_on(ledger.now_ms / DAY_MS + random.random_range(1..5)),
                 4 => {
-                    books.restore_on(books.now_ms / DAY_MS + 1);
-                    books.reconcile(&[(miner, amount_atomic)]);
+                    ledger.restore_on(ledger.now_ms / DAY_MS + 1);
+                    ledger.reconcile(&[(miner, amount_atomic)]);
                 }
                 5 | 6 => {
                     let index = moves[random.random_range(0..moves.len())];
-                    reversed += u32::from(books.run(reverse(index)) == Outcome::Done);
+                    reversed += u32::from(ledger.run(reverse(index)) == Outcome::Done);
                 }
                 _ => {
-                    let is_of_miner = [from, to].contains(&A::Mature);
-                    let outcome = books.run(Body::MoveFunds(MoveFunds {
+                    let involves_miner = [from, to].contains(&A::Mature);
+                    let outcome = ledger.run(Body::MoveFunds(MoveFunds {
                         from: from.into(),
                         to: to.into(),
-                        miner: if is_of_miner { miner } else { "" }.into(),
+                        miner: if involves_miner { miner } else { "" }.into(),
                         amount_atomic,
                         reason: "test".into(),
                         allows_debt: random.random(),
                     }));
-                    moves.extend((outcome == Outcome::Done).then_some(books.index));
+                    moves.extend((outcome == Outcome::Done).then_some(ledger.index));
                 }
             }
-            let miner = books.miner(miner);
+            let miner = ledger.miner(miner);
             assert!(miner.debt_atomic == 0 || miner.balance_atomic == 0, "{miner:?}");
             with_debt += u32::from(miner.debt_atomic > 0);
         }

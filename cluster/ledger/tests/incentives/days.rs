@@ -19,72 +19,73 @@ const PERIODS: [(&str, BonusPeriod, u64, u64); 9] = [
 ];
 
 #[test]
-fn a_bonus_is_for_the_days_of_the_calendar_and_paid_after_the_last() {
-    for (what, kind, first_day, last_day) in PERIODS {
+fn bonus_covers_calendar_period_and_is_paid_after_it() {
+    for (label, kind, first_day, last_day) in PERIODS {
         let period = Period { first_day, last_day };
-        let mut books = Books::on(first_day - 1, only_bonus(kind, 0, 0));
-        books.now_ms += DAY_MS - 1;
-        books.mine("before", 1);
-        books.end_day();
-        books.mine("first", 1);
-        books.done(fill_pot(1_000));
+        let mut ledger = TestLedger::on(first_day - 1, only_bonus(kind, 0, 0));
+        ledger.now_ms += DAY_MS - 1;
+        ledger.mine("before", 1);
+        ledger.end_day();
+        ledger.mine("first", 1);
+        ledger.apply_ok(fund_bonus_pool(1_000));
         for day in first_day..=last_day {
-            books.run_on(day);
-            let next = books.view().next_bonus(books.now_ms).unwrap().unwrap();
-            assert_eq!((next.period, next.pot_atomic), (period, 1_000), "{what}");
+            ledger.run_on(day);
+            let next = ledger.view().next_bonus(ledger.now_ms).unwrap().unwrap();
+            assert_eq!((next.period, next.bonus_pool_atomic), (period, 1_000), "{label}");
         }
-        books.now_ms += DAY_MS - 1;
-        books.mine("last", 2);
-        books.now_ms += 1;
-        books.mine("after", 1);
-        books.finish_run();
-        let got = ["before", "first", "last", "after"].map(|miner| books.got(miner)[2]);
-        assert_eq!(got, [0, 333, 666, 0], "{what}");
-        assert_eq!(books.view().bonus(last_day).unwrap().unwrap().period, period);
-        assert_eq!(books.accounts().bonus_atomic, 1);
+        ledger.now_ms += DAY_MS - 1;
+        ledger.mine("last", 2);
+        ledger.now_ms += 1;
+        ledger.mine("after", 1);
+        ledger.finish_run();
+        let received =
+            ["before", "first", "last", "after"].map(|miner| ledger.incentive_totals(miner)[2]);
+        assert_eq!(received, [0, 333, 666, 0], "{label}");
+        assert_eq!(ledger.view().bonus(last_day).unwrap().unwrap().period, period);
+        assert_eq!(ledger.accounts().bonus_atomic, 1);
     }
 }
 
 #[test]
-fn a_period_that_is_over_gets_no_bonus_by_a_new_announcement() {
+fn rule_change_pays_no_bonus_for_a_finished_period() {
     // Sunday, 31 January 2027 ends a week and a month.
-    let mut books = Books::on(MONDAY + 27, only_bonus(Week, 0, 0));
-    books.mine("a", 1);
-    books.done(fill_pot(1_000));
-    books.end_day();
-    books.done(fill_pot(500));
+    let mut ledger = TestLedger::on(MONDAY + 27, only_bonus(Week, 0, 0));
+    ledger.mine("a", 1);
+    ledger.apply_ok(fund_bonus_pool(1_000));
+    ledger.end_day();
+    ledger.apply_ok(fund_bonus_pool(500));
     for kind in [Some(Month), Some(Week), None, Some(Week)] {
-        books.done(set(kind.map(|kind| only_bonus(kind, 0, 0))));
-        books.end_day();
-        assert_eq!(books.got("a")[2], 1_000);
+        ledger.apply_ok(set_incentives(kind.map(|kind| only_bonus(kind, 0, 0))));
+        ledger.end_day();
+        assert_eq!(ledger.incentive_totals("a")[2], 1_000);
     }
 }
 
 #[test]
-fn mark_days_and_least_pot_are_reached_exactly() {
+fn bonus_thresholds_are_inclusive() {
     let mut rules = only_bonus(Week, 1_400, 2);
     rules.bonus.as_mut().unwrap().pot_min_atomic = 720;
     // The total is 100. Half of the average day of a miner with 14 is 1.
     let work = [("enough", [13, 1]), ("small", [12, 1]), ("uneven", [14, 1]), ("large", [29, 29])];
-    for (pot, wanted) in [(719, [0; 4]), (720, [140, 0, 0, 580])] {
-        let mut books = Books::on(SUNDAY - 1, rules.clone());
-        books.done(fill_pot(pot));
+    for (bonus_pool, expected) in [(719, [0; 4]), (720, [140, 0, 0, 580])] {
+        let mut ledger = TestLedger::on(SUNDAY - 1, rules.clone());
+        ledger.apply_ok(fund_bonus_pool(bonus_pool));
         for day in 0..2 {
-            work.iter().for_each(|(miner, days)| books.mine(miner, days[day]));
-            books.end_day();
+            work.iter().for_each(|(miner, days)| ledger.mine(miner, days[day]));
+            ledger.end_day();
         }
-        assert_eq!(work.map(|(miner, _)| books.got(miner)[2]), wanted);
+        assert_eq!(work.map(|(miner, _)| ledger.incentive_totals(miner)[2]), expected);
     }
 }
 
 #[test]
-fn hashrate_is_of_30_days_and_loyalty_of_90() {
+fn hashrate_covers_30_days_and_loyalty_90_days() {
     let tiers = [tier(30, 0, 1_000), tier(30, 90, 2_000)];
-    let mut books = Books::on(MONDAY, only_tiers(&tiers));
+    let mut ledger = TestLedger::on(MONDAY, only_tiers(&tiers));
     for days in 1..=92 {
-        books.mine("a", 30);
-        books.end_day();
-        let credit = books.credits("a")[0];
+        ledger.mine("a", 30);
+        ledger.end_day();
+        let credit = ledger.credits("a")[0];
         assert_eq!((credit.hashrate, credit.loyal_days), (days.min(30).into(), days.min(90)));
         let rebate = match days {
             ..30 => 0,
@@ -95,84 +96,84 @@ fn hashrate_is_of_30_days_and_loyalty_of_90() {
     }
     // 29 days at 30 and one day at 930 average 60.
     for (hashrate, loyal_days) in [(930, 90), (931, 1)] {
-        let mut books = books.clone();
-        books.mine("a", hashrate);
-        books.end_day();
-        assert_eq!(books.credits("a")[0].loyal_days, loyal_days);
+        let mut ledger = ledger.clone();
+        ledger.mine("a", hashrate);
+        ledger.end_day();
+        assert_eq!(ledger.credits("a")[0].loyal_days, loyal_days);
     }
 }
 
 #[test]
-fn a_referral_brings_commissions_for_365_days_from_that_of_the_binding() {
-    let mut books = Books::on(MONDAY - 1, rules());
-    books.mine("payee", 1);
-    books.mine("a", 1);
-    books.now_ms += DAY_MS;
-    books.refer(1, "payee");
-    books.bind("a", 1);
+fn referral_earns_commissions_for_365_days_from_binding() {
+    let mut ledger = TestLedger::on(MONDAY - 1, rules());
+    ledger.mine("payee", 1);
+    ledger.mine("a", 1);
+    ledger.now_ms += DAY_MS;
+    ledger.refer(1, "payee");
+    ledger.bind("a", 1);
     for (day, sum) in [(0, 100), (364, 200), (365, 200)] {
-        books.run_on(MONDAY + day);
-        books.bind("a", 1);
-        books.mine("a", 1);
-        books.end_day();
-        assert_eq!(books.got("payee")[1], sum, "day {day}");
+        ledger.run_on(MONDAY + day);
+        ledger.bind("a", 1);
+        ledger.mine("a", 1);
+        ledger.end_day();
+        assert_eq!(ledger.incentive_totals("payee")[1], sum, "day {day}");
     }
 }
 
 #[test]
-fn days_without_a_run_are_credited_with_the_next_one_and_so_is_their_bonus() {
-    let mut books = Books::on(SUNDAY - 1, rules());
+fn next_run_credits_skipped_days_and_their_bonus() {
+    let mut ledger = TestLedger::on(SUNDAY - 1, rules());
     for _ in 0..4 {
-        books.mine("a", 10);
-        books.now_ms += DAY_MS;
+        ledger.mine("a", 10);
+        ledger.now_ms += DAY_MS;
     }
-    books.mine("a", 500);
-    books.finish_run();
-    let [credit] = books.credits("a")[..] else { panic!("one credit for all of them") };
+    ledger.mine("a", 500);
+    ledger.finish_run();
+    let [credit] = ledger.credits("a")[..] else { panic!("one credit for all of them") };
     assert_eq!((credit.day, credit.fee_atomic), (SUNDAY + 2, 40_000));
-    assert_eq!(books.got("a"), [8_000, 0, 3_200]);
-    assert_eq!(books.view().open_fees_atomic("a").unwrap(), 500_000);
+    assert_eq!(ledger.incentive_totals("a"), [8_000, 0, 3_200]);
+    assert_eq!(ledger.view().open_fees_atomic("a").unwrap(), 500_000);
 }
 
 #[test]
-fn fees_beside_a_run_that_stands_still_for_days_are_credited_once() {
-    let mut books = Books::on(MONDAY, only_tiers(&[tier(0, 0, 1_000)]));
+fn fees_during_a_stalled_run_are_credited_once() {
+    let mut ledger = TestLedger::on(MONDAY, only_tiers(&[tier(0, 0, 1_000)]));
     let miners: Vec<_> = (0..100).map(|number| format!("m{number}")).collect();
     for _ in 0..3 {
-        miners.iter().for_each(|miner| books.mine(miner, 1));
-        books.now_ms += DAY_MS;
-        books.done(STEP);
+        miners.iter().for_each(|miner| ledger.mine(miner, 1));
+        ledger.now_ms += DAY_MS;
+        ledger.apply_ok(STEP);
     }
-    assert_eq!(books.view().credit_run().unwrap().day, MONDAY);
-    books.finish_run();
-    assert!(miners.iter().all(|miner| books.got(miner) == [300, 0, 0]));
-    assert_eq!(books.accounts().incentives_atomic, 0);
+    assert_eq!(ledger.view().credit_run().unwrap().day, MONDAY);
+    ledger.finish_run();
+    assert!(miners.iter().all(|miner| ledger.incentive_totals(miner) == [300, 0, 0]));
+    assert_eq!(ledger.accounts().incentives_atomic, 0);
 }
 
 #[test]
-fn what_was_set_aside_returns_when_incentives_are_off_and_then_no_run_is_due() {
-    let mut books = Books::on(MONDAY, rules());
-    let before = books.accounts().reserve_atomic;
-    books.mine("a", 30);
-    assert_eq!(books.accounts().incentives_atomic, 15_600);
-    books.done(set(None));
-    books.end_day();
-    assert_eq!(books.accounts().reserve_atomic, before - 30 * 49_000);
-    books.mine("a", 30);
-    books.now_ms += DAY_MS;
-    assert!(!books.is_due());
+fn disabling_incentives_returns_set_aside_funds_and_stops_runs() {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    let before = ledger.accounts().reserve_atomic;
+    ledger.mine("a", 30);
+    assert_eq!(ledger.accounts().incentives_atomic, 15_600);
+    ledger.apply_ok(set_incentives(None));
+    ledger.end_day();
+    assert_eq!(ledger.accounts().reserve_atomic, before - 30 * 49_000);
+    ledger.mine("a", 30);
+    ledger.now_ms += DAY_MS;
+    assert!(!ledger.is_due());
 }
 
 #[test]
-fn no_time_of_a_wrong_clock_stops_the_ledger() {
+fn extreme_clock_values_do_not_stop_the_ledger() {
     for kind in [Week, Month] {
-        let mut books = Books::on(0, only_bonus(kind, 0, 0));
-        books.done(fill_pot(1_000));
+        let mut ledger = TestLedger::on(0, only_bonus(kind, 0, 0));
+        ledger.apply_ok(fund_bonus_pool(1_000));
         // Day 2,932,896 is the last day of the year 9999.
         for day in [0, 1, 4, 31, 2_932_896, 2_932_897, 2_932_930, 1 << 31, u64::MAX / DAY_MS] {
-            books.run_on(day);
-            books.mine("a", 1);
+            ledger.run_on(day);
+            ledger.mine("a", 1);
         }
-        assert_eq!(books.got("a")[2], 1_000);
+        assert_eq!(ledger.incentive_totals("a")[2], 1_000);
     }
 }

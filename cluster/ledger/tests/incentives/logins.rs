@@ -5,48 +5,48 @@ use raftpool_ledger::version_needed;
 use super::pool::*;
 
 /// Creates users 1 and 2 as referrers whose commissions go to `payee`.
-fn referrers() -> Books {
-    let mut books = Books::on(MONDAY, rules());
-    books.mine("payee", 1);
-    books.refer(1, "payee");
-    books.refer(2, "payee");
-    books
+fn referrers() -> TestLedger {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    ledger.mine("payee", 1);
+    ledger.refer(1, "payee");
+    ledger.refer(2, "payee");
+    ledger
 }
 
 fn share(miner: &str, code: &str) -> Share {
     Share { referral_code: code.into(), ..sample_share(miner, 1, 1_000_000) }
 }
 
-fn referrer_of(books: &Books, miner: &str) -> Option<u64> {
-    books.view().referral(miner).unwrap().map(|it| it.user_id)
+fn referrer_of(ledger: &TestLedger, miner: &str) -> Option<u64> {
+    ledger.view().referral(miner).unwrap().map(|it| it.user_id)
 }
 
-fn referred(books: &Books) -> [u64; 2] {
-    [1, 2].map(|user| books.view().referrer(user).unwrap().unwrap().referred)
+fn referred(ledger: &TestLedger) -> [u64; 2] {
+    [1, 2].map(|user| ledger.view().referrer(user).unwrap().unwrap().referred)
 }
 
 #[test]
-fn the_first_share_binds_its_address_and_earns_the_same_commission_as_a_signature() {
-    let mut books = referrers();
-    books.credit_all(vec![share("new", &name(1)), share("new", &name(2))]);
-    books.done(record_block([1; 32], 1, share("finder", &name(2))));
-    assert_eq!(referrer_of(&books, "new"), Some(1));
-    assert_eq!(referrer_of(&books, "finder"), Some(2));
-    assert_eq!(referred(&books), [1, 1]);
-    books.mine("new", 1);
-    books.mine("signer", 1);
-    books.bind("signer", 1);
-    books.end_day();
-    let commission = |miner| books.credits(miner)[0].to_referrer_atomic;
+fn code_in_first_share_earns_same_commission_as_signed_binding() {
+    let mut ledger = referrers();
+    ledger.credit_all(vec![share("new", &name(1)), share("new", &name(2))]);
+    ledger.apply_ok(record_block([1; 32], 1, share("finder", &name(2))));
+    assert_eq!(referrer_of(&ledger, "new"), Some(1));
+    assert_eq!(referrer_of(&ledger, "finder"), Some(2));
+    assert_eq!(referred(&ledger), [1, 1]);
+    ledger.mine("new", 1);
+    ledger.mine("signer", 1);
+    ledger.bind("signer", 1);
+    ledger.end_day();
+    let commission = |miner| ledger.credits(miner)[0].to_referrer_atomic;
     assert!(commission("new") > 0);
     assert_eq!(commission("new"), commission("signer"));
 }
 
 #[test]
-fn no_share_attaches_a_code_to_a_known_address() {
-    let mut books = referrers();
-    books.mine("mined", 1);
-    books.done(Body::ImportBalances(ImportBalances {
+fn share_cannot_bind_a_code_to_a_known_address() {
+    let mut ledger = referrers();
+    ledger.mine("mined", 1);
+    ledger.apply_ok(Body::ImportBalances(ImportBalances {
         balances: vec![OpeningBalance {
             miner: "imported".into(),
             amount_atomic: 700,
@@ -58,45 +58,45 @@ fn no_share_attaches_a_code_to_a_known_address() {
     let miners = ["mined", "imported", "payee", "earlier"];
     let mut shares = vec![share("earlier", "")];
     shares.extend(miners.map(|miner| share(miner, &name(1))));
-    books.credit_all(shares);
-    books.done(record_block([1; 32], 1, share("mined", &name(1))));
-    assert_eq!(miners.map(|miner| referrer_of(&books, miner)), [None; 4]);
-    assert_eq!(referred(&books), [0, 0]);
+    ledger.credit_all(shares);
+    ledger.apply_ok(record_block([1; 32], 1, share("mined", &name(1))));
+    assert_eq!(miners.map(|miner| referrer_of(&ledger, miner)), [None; 4]);
+    assert_eq!(referred(&ledger), [0, 0]);
 }
 
 /// Guarantee P1. `credit_all` fails unless every share is credited.
 #[test]
-fn a_code_that_cannot_be_applied_costs_no_share() {
-    let mut books = referrers();
-    books.done(manage_user(2, Action::Suspend(true)));
+fn share_with_invalid_code_is_still_credited() {
+    let mut ledger = referrers();
+    ledger.apply_ok(manage_user(2, Action::Suspend(true)));
     let codes = ["invented", "\0ä", &"a".repeat(70_000), &name(2)].map(str::to_owned);
     for (miner, code) in ["a", "b", "c", "d"].into_iter().zip(codes) {
-        books.credit_all(vec![share(miner, &code)]);
-        assert_eq!(referrer_of(&books, miner), None);
+        ledger.credit_all(vec![share(miner, &code)]);
+        assert_eq!(referrer_of(&ledger, miner), None);
     }
-    books.done(set(None));
-    books.credit_all(vec![share("off", &name(1))]);
-    assert_eq!(referrer_of(&books, "off"), None);
+    ledger.apply_ok(set_incentives(None));
+    ledger.credit_all(vec![share("off", &name(1))]);
+    assert_eq!(referrer_of(&ledger, "off"), None);
 }
 
 #[test]
-fn the_owner_replaces_a_code_from_a_login_once_and_in_time() {
-    let mut books = referrers();
-    books.credit_all(["a", "b", "c"].map(|miner| share(miner, &name(1))).into());
-    books.bind("a", 2);
-    books.bind("b", 1);
-    assert_eq!((referrer_of(&books, "a"), referred(&books)), (Some(2), [2, 1]));
+fn owner_can_replace_login_code_once_within_30_days() {
+    let mut ledger = referrers();
+    ledger.credit_all(["a", "b", "c"].map(|miner| share(miner, &name(1))).into());
+    ledger.bind("a", 2);
+    ledger.bind("b", 1);
+    assert_eq!((referrer_of(&ledger, "a"), referred(&ledger)), (Some(2), [2, 1]));
     for (miner, user) in [("a", 1), ("b", 2)] {
-        let again = books.binding(miner, user);
-        books.invalid(again, "referral_code");
+        let again = ledger.binding(miner, user);
+        ledger.assert_invalid(again, "referral_code");
     }
-    books.now_ms += 30 * DAY_MS;
-    let late = books.binding("c", 2);
-    books.invalid(late, "referral_code");
+    ledger.now_ms += 30 * DAY_MS;
+    let late = ledger.binding("c", 2);
+    ledger.assert_invalid(late, "referral_code");
 }
 
 #[test]
-fn a_code_needs_version_8_and_changes_nothing_before() {
+fn login_code_has_no_effect_before_version_8() {
     for (code, version) in [("", 1), ("farmcode", 8)] {
         let share = share("new", code);
         let block = record_block([1; 32], 1, share.clone());
@@ -104,9 +104,9 @@ fn a_code_needs_version_8_and_changes_nothing_before() {
         assert_eq!(version_needed(&credit_shares(1, vec![share])), version);
     }
     let digests = ["", "farmcode"].map(|code| {
-        let mut books = Books::established(7);
-        books.credit_all(vec![share("new", code)]);
-        books.view().digest().unwrap()
+        let mut ledger = TestLedger::established(7);
+        ledger.credit_all(vec![share("new", code)]);
+        ledger.view().digest().unwrap()
     });
     assert_eq!(digests[0], digests[1]);
 }

@@ -5,7 +5,7 @@ pub use raftpool_ledger::incentives::{Credit, CreditPhase};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::{Accounts, EntryKind};
 
-pub use crate::users::books::*;
+pub use crate::users::fixture::*;
 
 /// 4 January 2027.
 pub const MONDAY: u64 = 20_822;
@@ -47,11 +47,11 @@ pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
     }
 }
 
-pub fn set(rules: impl Into<Option<Incentives>>) -> Body {
+pub fn set_incentives(rules: impl Into<Option<Incentives>>) -> Body {
     change_settings(settings(rules))
 }
 
-pub fn fill_pot(amount_atomic: u64) -> Body {
+pub fn fund_bonus_pool(amount_atomic: u64) -> Body {
     move_funds(Account::Deposits, Account::Bonus, amount_atomic)
 }
 
@@ -65,34 +65,34 @@ pub fn set_referrer(session: &str, code: &str, payee: &str) -> Body {
     as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
 }
 
-impl Books {
+impl TestLedger {
     pub fn on(day: u64, rules: Incentives) -> Self {
         Self::finalized_on(day, rules, raftpool_ledger::COMMAND_VERSION)
     }
 
     pub fn finalized_on(day: u64, rules: Incentives, version: u32) -> Self {
-        let mut books = Self {
+        let mut ledger = Self {
             state: MemoryState::default(),
             now_ms: day * DAY_MS,
             author: "test".into(),
             index: 0,
             coin: raftpool_ledger::coin::CoinId::DEFAULT,
         };
-        books.done(set(None));
-        books.done(Body::FinalizeVersion(FinalizeVersion {
+        ledger.apply_ok(set_incentives(None));
+        ledger.apply_ok(Body::FinalizeVersion(FinalizeVersion {
             version,
             reason: "test".into(),
             term: 1,
         }));
-        books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
-        books.done(set(rules));
-        books
+        ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
+        ledger.apply_ok(set_incentives(rules));
+        ledger
     }
 
     pub fn credit_all(&mut self, shares: Vec<Share>) {
-        let (credited, refused) = (shares.len() as u32, Vec::new());
+        let (credited, rejected) = (shares.len() as u32, Vec::new());
         let outcome = self.run(credit_shares(self.index, shares));
-        assert_eq!(outcome, Outcome::SharesCredited { credited, refused });
+        assert_eq!(outcome, Outcome::SharesCredited { credited, rejected });
     }
 
     /// Credits a day's work under PPS. Each hash per second earns 49,000 and pays a fee of 1,000.
@@ -107,8 +107,8 @@ impl Books {
     /// Opens a session for a user, registering the user first if needed.
     pub fn session(&mut self, user: u64) -> String {
         let session = self.index.to_string();
-        self.done(register_user(user, &name(user), &name(user)));
-        self.done(log_in(user, CredentialKind::Session, &session));
+        self.apply_ok(register_user(user, &name(user), &name(user)));
+        self.apply_ok(log_in(user, CredentialKind::Session, &session));
         session
     }
 
@@ -119,8 +119,8 @@ impl Books {
 
     pub fn refer(&mut self, user: u64, payee: &str) {
         let session = self.session(user);
-        self.done(follow_address(&session, payee));
-        self.done(set_referrer(&session, &name(user), payee));
+        self.apply_ok(follow_address(&session, payee));
+        self.apply_ok(set_referrer(&session, &name(user), payee));
     }
 
     /// Opens an owner session and builds the command that binds the address to a user's referral
@@ -137,7 +137,7 @@ impl Books {
     #[track_caller]
     pub fn bind(&mut self, miner: &str, user: u64) {
         let binding = self.binding(miner, user);
-        self.done(binding);
+        self.apply_ok(binding);
     }
 
     pub fn is_due(&self) -> bool {
@@ -150,7 +150,7 @@ impl Books {
             if !self.is_due() {
                 return steps;
             }
-            self.done(STEP);
+            self.apply_ok(STEP);
         }
         panic!("the run does not end")
     }
@@ -165,7 +165,7 @@ impl Books {
     }
 
     /// Returns the totals of rebates, commissions and bonuses in a miner's statement.
-    pub fn got(&self, miner: &str) -> [i64; 3] {
+    pub fn incentive_totals(&self, miner: &str) -> [i64; 3] {
         let lines = self.view().statement(miner, None, usize::MAX).unwrap();
         [EntryKind::RebatesPaid, EntryKind::CommissionsPaid, EntryKind::BonusPaid].map(|kind| {
             let lines = lines.iter().filter(|(entry, _)| entry.kind == kind);
@@ -190,7 +190,7 @@ impl Books {
             (Account::FeesPplns, Account::Donations, held.fees_pplns_atomic),
         ] {
             if amount > 0 {
-                self.done(move_funds(from, to, amount as u64));
+                self.apply_ok(move_funds(from, to, amount as u64));
             }
         }
     }

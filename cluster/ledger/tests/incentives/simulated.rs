@@ -24,7 +24,7 @@ const PAST_DAYS: u64 = 63;
 /// An address and its hashrate in H/s. A hashrate of 0 submits shares of the minimum difficulty.
 type Rig = (&'static str, u64);
 
-fn offer() -> Incentives {
+fn incentive_rules() -> Incentives {
     Incentives {
         tiers: vec![tier(0, 45, 1_500), tier(1_000, 0, 2_000), tier(2_500, 0, 4_000)],
         address_rebates_bps: [("friend".into(), 5_000)].into(),
@@ -40,7 +40,7 @@ fn offer() -> Incentives {
 
 /// Returns the rigs that mine in every simulation. Two are at a tier boundary, and one mines every
 /// third day.
-fn regulars(day: u64) -> Vec<Rig> {
+fn regular_rigs(day: u64) -> Vec<Rig> {
     let mut rigs = vec![
         ("large", 2_500),
         ("hall1", 1_500),
@@ -56,25 +56,29 @@ fn regulars(day: u64) -> Vec<Rig> {
 
 #[derive(Clone)]
 struct Simulation {
-    books: Books,
+    ledger: TestLedger,
     random: StdRng,
     /// Assigned to the rigs round-robin.
     schemes: Vec<Scheme>,
     /// Returns the additional rigs for a given day.
-    own: fn(u64) -> Vec<Rig>,
+    extra_rigs: fn(u64) -> Vec<Rig>,
 }
 
 impl Simulation {
     /// Creates a pool with mining history and incentives disabled. `arrange` runs after the first
     /// day's shares.
-    fn new(schemes: &[Scheme], own: fn(u64) -> Vec<Rig>, arrange: impl Fn(&mut Books)) -> Self {
+    fn new(
+        schemes: &[Scheme],
+        extra_rigs: fn(u64) -> Vec<Rig>,
+        arrange: impl Fn(&mut TestLedger),
+    ) -> Self {
         let mut pool = Self {
-            books: Books::on(MONDAY, Incentives::default()),
+            ledger: TestLedger::on(MONDAY, Incentives::default()),
             random: StdRng::seed_from_u64(seed()),
             schemes: schemes.to_vec(),
-            own,
+            extra_rigs,
         };
-        pool.books.done(Body::PublishNetworkSample(PublishNetworkSample {
+        pool.ledger.apply_ok(Body::PublishNetworkSample(PublishNetworkSample {
             first_topoheight: 1,
             last_topoheight: 10,
             blocks: 10,
@@ -85,25 +89,25 @@ impl Simulation {
         }));
         for day in 0..PAST_DAYS {
             let shares = (0..ROUNDS).flat_map(|_| pool.shares()).collect();
-            let books = &mut pool.books;
-            books.credit_all(shares);
+            let ledger = &mut pool.ledger;
+            ledger.credit_all(shares);
             if day == 0 {
-                books.done(set(offer()));
-                books.own_all(1, &["hall1", "hall2"]);
-                books.refer(2, "small");
-                books.bind("referred", 2);
-                arrange(books);
-                books.done(set(None));
+                ledger.apply_ok(set_incentives(incentive_rules()));
+                ledger.own_all(1, &["hall1", "hall2"]);
+                ledger.refer(2, "small");
+                ledger.bind("referred", 2);
+                arrange(ledger);
+                ledger.apply_ok(set_incentives(None));
             }
-            books.end_day();
+            ledger.end_day();
         }
         pool
     }
 
     /// Returns one share per rig, with the hashrate varied by up to 20%.
     fn shares(&mut self) -> Vec<Share> {
-        let day = self.books.now_ms / DAY_MS - MONDAY;
-        let rigs = regulars(day).into_iter().chain((self.own)(day));
+        let day = self.ledger.now_ms / DAY_MS - MONDAY;
+        let rigs = regular_rigs(day).into_iter().chain((self.extra_rigs)(day));
         let share = |((miner, hashrate), scheme): (Rig, &Scheme)| {
             let work = hashrate * 864 * self.random.random_range(80..=120) / ROUNDS;
             Share {
@@ -123,26 +127,26 @@ impl Simulation {
                 let shares = self.shares().into_iter();
                 let (found, others): (Vec<_>, _) = shares
                     .partition(|share| self.random.random_range(0..NETWORK) < share.difficulty);
-                self.books.credit_all(others);
+                self.ledger.credit_all(others);
                 for share in found {
-                    let (hash, height) = (self.random.random(), self.books.index);
-                    self.books.done(record_block(hash, height, share));
-                    self.books.done(settle_block(hash, BLOCK + FEES, height));
+                    let (hash, height) = (self.random.random(), self.ledger.index);
+                    self.ledger.apply_ok(record_block(hash, height, share));
+                    self.ledger.apply_ok(settle_block(hash, BLOCK + FEES, height));
                 }
             }
-            self.books.end_day();
+            self.ledger.end_day();
         }
     }
 
     /// Returns the sum of the accounts that belong to the operator.
-    fn wealth(&self) -> u128 {
-        let accounts = self.books.accounts();
+    fn operator_funds(&self) -> u128 {
+        let accounts = self.ledger.accounts();
         accounts.pool_fees_atomic() + accounts.reserve_atomic + accounts.rounding_atomic
     }
 
     fn forecast(&self) -> Cost {
-        let mut forecast = Forecast::new(&settings(offer()), self.books.now_ms);
-        (0..1_000).find_map(|_| forecast.step(&self.books.view()).unwrap()).unwrap()
+        let mut forecast = Forecast::new(&settings(incentive_rules()), self.ledger.now_ms);
+        (0..1_000).find_map(|_| forecast.step(&self.ledger.view()).unwrap()).unwrap()
     }
 }
 
@@ -155,48 +159,50 @@ fn seed() -> u64 {
 /// previous month's within `following`.
 fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
     let mut pool = Simulation::new(schemes, |_| Vec::new(), |_| {});
-    let (mut told, mut fell) = (Vec::new(), Vec::new());
+    let (mut forecasts, mut drops) = (Vec::new(), Vec::new());
     for _ in 0..6 {
-        let mut twin = pool.clone();
-        twin.books.done(set(offer()));
-        twin.mine(30);
+        let mut with_incentives = pool.clone();
+        with_incentives.ledger.apply_ok(set_incentives(incentive_rules()));
+        with_incentives.mine(30);
         pool.mine(30);
-        let (cost, fall) = (pool.forecast(), pool.wealth() - twin.wealth());
-        assert!(fall <= cost.at_most_atomic.into());
-        let parts = [cost.rebates_atomic, cost.commissions_atomic, cost.pot_atomic];
+        let (cost, decrease) =
+            (pool.forecast(), pool.operator_funds() - with_incentives.operator_funds());
+        assert!(decrease <= cost.at_most_atomic.into());
+        let parts = [cost.rebates_atomic, cost.commissions_atomic, cost.bonus_pool_atomic];
         assert!(!parts.contains(&0), "{cost:?}");
-        told.push(parts.iter().sum::<u64>() as f64);
-        fell.push(fall as f64);
+        forecasts.push(parts.iter().sum::<u64>() as f64);
+        drops.push(decrease as f64);
     }
-    let worst = |fell: &[f64]| {
-        let errors = fell.iter().zip(&told).map(|(fell, told)| (fell / told - 1.0).abs());
+    let worst = |drops: &[f64]| {
+        let errors =
+            drops.iter().zip(&forecasts).map(|(drops, forecasts)| (drops / forecasts - 1.0).abs());
         errors.fold(0.0, f64::max)
     };
-    let (same, next) = (worst(&fell), worst(&fell[1..]));
-    let in_all = fell.iter().sum::<f64>() / told.iter().sum::<f64>();
+    let (same, next) = (worst(&drops), worst(&drops[1..]));
+    let overall = drops.iter().sum::<f64>() / forecasts.iter().sum::<f64>();
     println!(
-        "seed {}, {schemes:?}: income fell by {in_all:.4} of the forecast; worst month off by {:.2} % \
+        "seed {}, {schemes:?}: income fell by {overall:.4} of the forecast; worst month off by {:.2} % \
          replayed, {:.2} % following",
         seed(),
         100.0 * same,
         100.0 * next,
     );
     assert!(same < replayed && next < following);
-    assert!((in_all - 1.0).abs() < replayed / 2.0);
+    assert!((overall - 1.0).abs() < replayed / 2.0);
 }
 
 /// Four times the 8% by which luck differs between two months of 211 blocks.
-const LUCK: f64 = 0.33;
+const LUCK_TOLERANCE: f64 = 0.33;
 
 #[test]
 fn income_falls_by_the_forecast_under_pplns() {
-    check_forecast(&[Pplns], 0.02, LUCK);
+    check_forecast(&[Pplns], 0.02, LUCK_TOLERANCE);
 }
 
 /// The forecast is based on work, whereas the fees depend on who finds blocks.
 #[test]
 fn income_falls_by_the_forecast_under_solo() {
-    check_forecast(&[Solo], 0.08, LUCK);
+    check_forecast(&[Solo], 0.08, LUCK_TOLERANCE);
 }
 
 /// Months differ only in which miners are above a tier boundary.
@@ -208,43 +214,43 @@ fn income_falls_by_the_forecast_under_pps_and_fpps() {
 
 #[test]
 fn income_falls_by_the_forecast_under_all_schemes_side_by_side() {
-    check_forecast(&[Pplns, Solo, Pps, Fpps], 0.03, LUCK);
+    check_forecast(&[Pplns, Solo, Pps, Fpps], 0.03, LUCK_TOLERANCE);
 }
 
 const OWN: [&str; 4] = ["x1", "x2", "x3", "x4"];
 /// The day on which hashrate is rented, a Wednesday.
 const RENTED_ON: u64 = PAST_DAYS + 2;
 /// Allowed loss from integer division, as a percentage of the fees.
-const ROUNDING: f64 = 0.001;
+const ROUNDING_TOLERANCE: f64 = 0.001;
 
 /// Returns a miner's rebates, commissions and bonuses over four weeks, as percentages of the fees
 /// paid.
-fn returns(
-    what: &str,
+fn incentive_percentages(
+    label: &str,
     scheme: Scheme,
-    own: fn(u64) -> Vec<Rig>,
-    arrange: fn(&mut Books),
+    extra_rigs: fn(u64) -> Vec<Rig>,
+    arrange: fn(&mut TestLedger),
 ) -> [f64; 3] {
-    let mut pool = Simulation::new(&[scheme], own, arrange);
-    pool.books.done(set(offer()));
+    let mut pool = Simulation::new(&[scheme], extra_rigs, arrange);
+    pool.ledger.apply_ok(set_incentives(incentive_rules()));
     pool.mine(28);
-    let credits = OWN.iter().flat_map(|miner| pool.books.credits(miner));
+    let credits = OWN.iter().flat_map(|miner| pool.ledger.credits(miner));
     let fees: u64 = credits.map(|credit| credit.fee_atomic).sum();
     assert!(fees > 0);
-    let got = OWN.map(|miner| pool.books.got(miner));
-    let sums = [0, 1, 2].map(|kind| got.iter().map(|each| each[kind]).sum::<i64>());
+    let received = OWN.map(|miner| pool.ledger.incentive_totals(miner));
+    let sums = [0, 1, 2].map(|kind| received.iter().map(|each| each[kind]).sum::<i64>());
     let percent = sums.map(|sum| 100.0 * sum as f64 / fees as f64);
     println!(
-        "seed {}, {scheme:?}, {what}: rebate, commission, bonus {percent:.3?} % of the fees",
+        "seed {}, {scheme:?}, {label}: rebate, commission, bonus {percent:.3?} % of the fees",
         seed()
     );
     percent
 }
 
 #[track_caller]
-fn assert_near(found: [f64; 3], wanted: [f64; 3]) {
-    let is_near = |kind: usize| (found[kind] - wanted[kind]).abs() < ROUNDING;
-    assert!((0..3).all(is_near), "{found:?} is not {wanted:?}");
+fn assert_near(found: [f64; 3], expected: [f64; 3]) {
+    let is_near = |kind: usize| (found[kind] - expected[kind]).abs() < ROUNDING_TOLERANCE;
+    assert!((0..3).all(is_near), "{found:?} is not {expected:?}");
 }
 
 /// Returns four 300 H/s rigs spread over `addresses` addresses, plus a minimal rig that makes `x4`
@@ -254,31 +260,36 @@ fn spread(addresses: usize) -> Vec<Rig> {
 }
 
 #[test]
-fn splitting_joining_and_referring_oneself_gain_no_more_than_is_stated() {
+fn splitting_merging_and_self_referral_gain_only_what_rules_allow() {
     for scheme in [Pplns, Solo, Pps, Fpps] {
-        let plain = returns("one address", scheme, |_| spread(1), |_| {});
+        let plain = incentive_percentages("one address", scheme, |_| spread(1), |_| {});
         let bonus = plain[2];
         assert!(bonus > 3.0, "the control shares no bonus");
         assert_near(plain, [20.0, 0.0, bonus]);
 
         // Both addresses reach the bonus threshold. Their smaller rebate slightly increases the
         // bonus pool.
-        let halves = returns("two addresses", scheme, |_| spread(2), |_| {});
+        let halves = incentive_percentages("two addresses", scheme, |_| spread(2), |_| {});
         assert_near(halves, [15.0, 0.0, halves[2].clamp(bonus, bonus + 0.1)]);
-        let quarters = returns("four addresses", scheme, |_| spread(4), |_| {});
+        let quarters = incentive_percentages("four addresses", scheme, |_| spread(4), |_| {});
         assert_near(quarters, [15.0, 0.0, 0.0]);
-        let joined =
-            returns("four in an account", scheme, |_| spread(4), |books| books.own_all(3, &OWN));
+        let joined = incentive_percentages(
+            "four in an account",
+            scheme,
+            |_| spread(4),
+            |ledger| ledger.own_all(3, &OWN),
+        );
         assert_near(joined, plain);
 
-        let refer_himself = |books: &mut Books| {
-            books.refer(3, "x4");
-            books.bind("x1", 3);
+        let self_referral = |ledger: &mut TestLedger| {
+            ledger.refer(3, "x4");
+            ledger.bind("x1", 3);
             // A referral cycle. Commissions are not fees, so they generate no further commissions.
-            books.refer(4, "x1");
-            books.bind("x4", 4);
+            ledger.refer(4, "x1");
+            ledger.bind("x4", 4);
         };
-        let referred = returns("refers himself", scheme, |_| spread(1), refer_himself);
+        let referred =
+            incentive_percentages("refers himself", scheme, |_| spread(1), self_referral);
         assert_near(referred, [20.0, 8.0, bonus]);
     }
 }
@@ -289,32 +300,40 @@ fn rented(day: u64) -> Vec<Rig> {
     vec![("x1", 4_000); if day == RENTED_ON { 4 } else { 0 }]
 }
 
-fn warm() -> Vec<Rig> {
+fn minimal_rigs() -> Vec<Rig> {
     OWN.map(|miner| (miner, 0)).to_vec()
 }
 
 #[test]
-fn renting_for_a_day_and_keeping_addresses_warm_gain_nothing() {
+fn one_day_rentals_and_token_shares_gain_nothing() {
     for scheme in [Pplns, Solo, Pps, Fpps] {
-        assert_near(returns("rents for a day", scheme, rented, |_| {}), [0.0; 3]);
-        let on_warm = |day| [warm(), rented(day)].concat();
-        let joined = |books: &mut Books| books.own_all(3, &OWN);
-        assert_near(returns("rents on warm addresses", scheme, on_warm, joined), [0.0; 3]);
+        assert_near(incentive_percentages("rents for a day", scheme, rented, |_| {}), [0.0; 3]);
+        let on_aged = |day| [minimal_rigs(), rented(day)].concat();
+        let joined = |ledger: &mut TestLedger| ledger.own_all(3, &OWN);
+        assert_near(
+            incentive_percentages("rents on warm addresses", scheme, on_aged, joined),
+            [0.0; 3],
+        );
 
         let on_top = |day| [spread(1), rented(day)].concat();
-        let [rebate, ..] = returns("rents on top of his rigs", scheme, on_top, |_| {});
-        assert!((rebate - 20.0).abs() < ROUNDING, "the tier of his own rigs");
+        let [rebate, ..] =
+            incentive_percentages("rents on top of his rigs", scheme, on_top, |_| {});
+        assert!((rebate - 20.0).abs() < ROUNDING_TOLERANCE, "the tier of his own rigs");
 
         // Renting on a separate address preserves the other rigs' active days, and the rented
         // hashrate itself earns no incentives.
         let beside = |day| [vec![("x2", 300); 4], rented(day)].concat();
-        let [rebate, _, bonus] = returns("rents beside his rigs", scheme, beside, |_| {});
+        let [rebate, _, bonus] =
+            incentive_percentages("rents beside his rigs", scheme, beside, |_| {});
         assert!(rebate < 20.0 && bonus > 0.0);
 
         let in_turn = |day| {
             let hashrate = if day < PAST_DAYS { 0 } else { 2_000 };
-            [warm(), vec![(OWN[day as usize % 4], hashrate)]].concat()
+            [minimal_rigs(), vec![(OWN[day as usize % 4], hashrate)]].concat()
         };
-        assert_near(returns("warm addresses in turn", scheme, in_turn, |_| {}), [0.0; 3]);
+        assert_near(
+            incentive_percentages("warm addresses in turn", scheme, in_turn, |_| {}),
+            [0.0; 3],
+        );
     }
 }

@@ -21,193 +21,201 @@ fn referred_by(user: u64) -> String {
 }
 
 /// Returns a ledger at the end of a Sunday on which every miner paid a fee of 30,000.
-fn crowd() -> Books {
-    let mut books = Books::on(SUNDAY, rules());
-    (1..=MINERS).for_each(|number| books.mine(&miner(number), 30));
+fn crowded_ledger() -> TestLedger {
+    let mut ledger = TestLedger::on(SUNDAY, rules());
+    (1..=MINERS).for_each(|number| ledger.mine(&miner(number), 30));
     for user in 1..=REFERRERS {
-        books.refer(user, &miner(user));
-        books.bind(&referred_by(user), user);
+        ledger.refer(user, &miner(user));
+        ledger.bind(&referred_by(user), user);
     }
-    books.now_ms += DAY_MS;
-    books
+    ledger.now_ms += DAY_MS;
+    ledger
 }
 
 /// Returns a copy of the ledger after each step of its run except the last.
-fn gaps(mut books: Books) -> Vec<Books> {
-    let mut gaps = Vec::new();
-    for _ in 1..books.clone().finish_run() {
-        books.done(STEP);
-        gaps.push(books.clone());
+fn intermediate_states(mut ledger: TestLedger) -> Vec<TestLedger> {
+    let mut intermediate_states = Vec::new();
+    for _ in 1..ledger.clone().finish_run() {
+        ledger.apply_ok(STEP);
+        intermediate_states.push(ledger.clone());
     }
-    for wanted in [CreditPhase::Rebates, CreditPhase::Commissions, CreditPhase::Bonus] {
-        let count = gaps.iter().filter(|books| phase(books) == wanted).count();
-        assert!(count >= 2, "{wanted:?} is never interrupted");
+    for expected in [CreditPhase::Rebates, CreditPhase::Commissions, CreditPhase::Bonus] {
+        let count = intermediate_states.iter().filter(|ledger| phase(ledger) == expected).count();
+        assert!(count >= 2, "{expected:?} is never interrupted");
     }
-    gaps
+    intermediate_states
 }
 
-fn phase(books: &Books) -> CreditPhase {
-    books.view().credit_run().unwrap().phase
+fn phase(ledger: &TestLedger) -> CreditPhase {
+    ledger.view().credit_run().unwrap().phase
 }
 
 /// Checks for a rebate of 20% of 30,000, and a commission and a bonus of 10% each of the remaining
 /// 24,000.
-fn check_undisturbed(books: &Books) {
+fn check_undisturbed(ledger: &TestLedger) {
     for number in 1..=MINERS {
         let commission = if number <= REFERRERS { 2_400 } else { 0 };
-        assert_eq!(books.got(&miner(number)), [6_000, commission, 2_400], "miner {number}");
+        assert_eq!(
+            ledger.incentive_totals(&miner(number)),
+            [6_000, commission, 2_400],
+            "miner {number}"
+        );
     }
 }
 
-fn changes_no_credit(disturb: impl Fn(&mut Books)) {
-    for mut books in gaps(crowd()) {
-        disturb(&mut books);
-        assert_eq!(verify(&books.state).unwrap(), []);
-        books.finish_run();
-        check_undisturbed(&books);
+fn assert_credits_unaffected(disturb: impl Fn(&mut TestLedger)) {
+    for mut ledger in intermediate_states(crowded_ledger()) {
+        disturb(&mut ledger);
+        assert_eq!(verify(&ledger.state).unwrap(), []);
+        ledger.finish_run();
+        check_undisturbed(&ledger);
     }
 }
 
 #[test]
-fn steps_that_are_proposed_again_or_early_change_nothing() {
-    let mut books = crowd();
-    books.now_ms -= 1;
-    books.finish_run();
-    assert_eq!(books.got("m1"), [0; 3]);
-    books.now_ms += 1;
-    books.finish_run();
-    books.mine("m1", 30);
-    let before = books.state.clone();
-    for now_ms in [books.now_ms, books.now_ms - DAY_MS, books.now_ms + DAY_MS - 1] {
-        books.now_ms = now_ms;
-        (0..20).for_each(|_| books.done(STEP));
+fn repeated_or_early_steps_change_nothing() {
+    let mut ledger = crowded_ledger();
+    ledger.now_ms -= 1;
+    ledger.finish_run();
+    assert_eq!(ledger.incentive_totals("m1"), [0; 3]);
+    ledger.now_ms += 1;
+    ledger.finish_run();
+    ledger.mine("m1", 30);
+    let before = ledger.state.clone();
+    for now_ms in [ledger.now_ms, ledger.now_ms - DAY_MS, ledger.now_ms + DAY_MS - 1] {
+        ledger.now_ms = now_ms;
+        (0..20).for_each(|_| ledger.apply_ok(STEP));
     }
-    let pairs = books.state.pairs().iter();
+    let pairs = ledger.state.pairs().iter();
     let changed = pairs.filter(|(key, value)| before.pairs().get(*key) != Some(value));
     assert_eq!(changed.count(), 1, "the head alone");
-    check_undisturbed(&books);
+    check_undisturbed(&ledger);
 }
 
 #[test]
-fn a_run_keeps_the_rules_that_it_began_with() {
-    changes_no_credit(|books| books.done(set(only_tiers(&[tier(0, 0, 10_000)]))));
-    changes_no_credit(|books| books.done(set(only_bonus(BonusPeriod::Month, 10_000, 28))));
-}
-
-#[test]
-fn a_run_ends_and_keeps_its_pot_when_incentives_are_switched_off() {
-    changes_no_credit(|books| {
-        books.done(set(None));
-        books.invalid(move_funds(Account::Bonus, Account::Reserve, 1), "from");
+fn run_keeps_its_initial_rules() {
+    assert_credits_unaffected(|ledger| {
+        ledger.apply_ok(set_incentives(only_tiers(&[tier(0, 0, 10_000)])))
+    });
+    assert_credits_unaffected(|ledger| {
+        ledger.apply_ok(set_incentives(only_bonus(BonusPeriod::Month, 10_000, 28)))
     });
 }
 
 #[test]
-fn a_run_needs_nothing_that_the_operator_can_move_away() {
-    changes_no_credit(Books::drain);
+fn run_completes_with_its_bonus_pool_when_incentives_are_disabled() {
+    assert_credits_unaffected(|ledger| {
+        ledger.apply_ok(set_incentives(None));
+        ledger.assert_invalid(move_funds(Account::Bonus, Account::Reserve, 1), "from");
+    });
 }
 
 #[test]
-fn a_run_goes_on_under_a_leader_whose_clock_is_behind_or_days_later_or_after_a_restore() {
-    changes_no_credit(|books| books.now_ms -= HOUR_MS);
-    changes_no_credit(|books| books.now_ms += 9 * DAY_MS);
-    changes_no_credit(|books| books.done(begin_anew()));
+fn run_does_not_depend_on_funds_the_operator_can_move() {
+    assert_credits_unaffected(TestLedger::drain);
 }
 
 #[test]
-fn work_during_a_run_belongs_to_the_next_one() {
-    for mut books in gaps(crowd()) {
+fn run_resumes_after_clock_skew_long_delay_or_restore() {
+    assert_credits_unaffected(|ledger| ledger.now_ms -= HOUR_MS);
+    assert_credits_unaffected(|ledger| ledger.now_ms += 9 * DAY_MS);
+    assert_credits_unaffected(|ledger| ledger.apply_ok(begin_anew()));
+}
+
+#[test]
+fn work_during_a_run_is_credited_in_the_next_run() {
+    for mut ledger in intermediate_states(crowded_ledger()) {
         let miners = ["m1", &miner(MINERS), "new"];
-        miners.iter().for_each(|miner| books.mine(miner, 100));
-        books.finish_run();
-        check_undisturbed(&books);
-        assert_eq!(books.got("new"), [0; 3]);
-        books.end_day();
-        assert_eq!(miners.map(|miner| books.got(miner)[0]), [46_000, 46_000, 40_000]);
-        assert_eq!(books.accounts().incentives_atomic, 0);
+        miners.iter().for_each(|miner| ledger.mine(miner, 100));
+        ledger.finish_run();
+        check_undisturbed(&ledger);
+        assert_eq!(ledger.incentive_totals("new"), [0; 3]);
+        ledger.end_day();
+        assert_eq!(miners.map(|miner| ledger.incentive_totals(miner)[0]), [46_000, 46_000, 40_000]);
+        assert_eq!(ledger.accounts().incentives_atomic, 0);
     }
 }
 
 #[test]
-fn a_pot_that_is_filled_during_a_run_is_the_same_for_everybody() {
-    for mut books in gaps(crowd()) {
-        let is_in_time = books.got("m1")[2] == 0;
-        books.done(fill_pot(100 * MINERS));
-        books.finish_run();
+fn bonus_pool_deposit_during_a_run_affects_all_miners_equally() {
+    for mut ledger in intermediate_states(crowded_ledger()) {
+        let is_in_time = ledger.incentive_totals("m1")[2] == 0;
+        ledger.apply_ok(fund_bonus_pool(100 * MINERS));
+        ledger.finish_run();
         let bonus = if is_in_time { 2_500 } else { 2_400 };
-        assert!((1..=MINERS).all(|number| books.got(&miner(number))[2] == bonus));
-        assert_eq!(books.accounts().bonus_atomic == 0, is_in_time);
+        assert!((1..=MINERS).all(|number| ledger.incentive_totals(&miner(number))[2] == bonus));
+        assert_eq!(ledger.accounts().bonus_atomic == 0, is_in_time);
     }
 }
 
 #[test]
-fn an_address_that_changes_its_account_during_a_run_lifts_one_account_and_is_paid_once() {
+fn address_that_changes_account_during_a_run_is_counted_once() {
     let (mover, middle, last) = (miner(MINERS - 1), miner(MINERS / 2), miner(MINERS));
-    let mut lifted = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     for (old, new) in [("m1", last.as_str()), (&middle, &last), (&last, "m1")] {
-        let mut books = crowd();
-        books.own_all(1_001, &[old, &mover]);
-        books.own_all(1_002, &[new]);
-        for mut books in gaps(books) {
-            books.own_all(1_002, &[&mover]);
-            books.finish_run();
-            let rebates = [old, &mover, new].map(|miner| books.got(miner)[0]);
-            lifted.insert(rebates);
-            let bonus = books.view().bonus(SUNDAY).unwrap().unwrap();
+        let mut ledger = crowded_ledger();
+        ledger.own_all(1_001, &[old, &mover]);
+        ledger.own_all(1_002, &[new]);
+        for mut ledger in intermediate_states(ledger) {
+            ledger.own_all(1_002, &[&mover]);
+            ledger.finish_run();
+            let rebates = [old, &mover, new].map(|miner| ledger.incentive_totals(miner)[0]);
+            observed.insert(rebates);
+            let bonus = ledger.view().bonus(SUNDAY).unwrap().unwrap();
             assert_eq!((bonus.addresses, bonus.shared_work), (MINERS, bonus.pool_work));
-            assert_eq!(books.got(&mover)[2], books.got("m2")[2]);
+            assert_eq!(ledger.incentive_totals(&mover)[2], ledger.incentive_totals("m2")[2]);
         }
     }
     // An address that moves to an account that was already processed counts on its own for that
     // day.
     let possible = [[12_000, 12_000, 6_000], [6_000, 12_000, 12_000], [6_000; 3]];
-    assert_eq!(lifted, possible.into());
+    assert_eq!(observed, possible.into());
 }
 
 #[test]
-fn a_referrer_that_goes_during_a_run_gets_what_was_counted_and_the_pool_the_rest() {
-    let mut undisturbed = crowd();
+fn referrer_removed_during_a_run_keeps_only_accrued_commissions() {
+    let mut undisturbed = crowded_ledger();
     undisturbed.finish_run();
     for action in [Action::Delete(true), Action::Suspend(true)] {
         let mut cases = BTreeSet::new();
-        for mut books in gaps(crowd()) {
-            let is_counted = !books.credits(&referred_by(REFERRERS)).is_empty();
+        for mut ledger in intermediate_states(crowded_ledger()) {
+            let is_counted = !ledger.credits(&referred_by(REFERRERS)).is_empty();
             cases.insert(is_counted);
-            books.done(manage_user(REFERRERS, action.clone()));
-            assert_eq!(verify(&books.state).unwrap(), []);
-            books.finish_run();
-            let kept = books.accounts().reserve_atomic - undisturbed.accounts().reserve_atomic;
-            let wanted = if is_counted { (2_400, 0) } else { (0, 2_400) };
-            assert_eq!((books.got(&miner(REFERRERS))[1], kept), wanted);
-            assert_eq!(books.accounts().incentives_atomic, 0);
+            ledger.apply_ok(manage_user(REFERRERS, action.clone()));
+            assert_eq!(verify(&ledger.state).unwrap(), []);
+            ledger.finish_run();
+            let kept = ledger.accounts().reserve_atomic - undisturbed.accounts().reserve_atomic;
+            let expected = if is_counted { (2_400, 0) } else { (0, 2_400) };
+            assert_eq!((ledger.incentive_totals(&miner(REFERRERS))[1], kept), expected);
+            assert_eq!(ledger.accounts().incentives_atomic, 0);
         }
         assert_eq!(cases.len(), 2);
     }
 }
 
 #[test]
-fn a_referrer_that_names_another_payee_during_a_run_is_paid_one_sum() {
-    let mut books = crowd();
-    books.now_ms -= 1;
-    books.bind(&miner(MINERS), 1);
-    books.now_ms += 1;
-    for mut books in gaps(books) {
-        books.refer(1, &miner(MINERS - 1));
-        books.done(sign_payee(1, &miner(1), &miner(MINERS - 1)));
-        books.finish_run();
-        let mut got = [1, MINERS - 1].map(|number| books.got(&miner(number))[1]);
-        got.sort_unstable();
-        assert_eq!(got, [0, 4_800]);
+fn payee_change_during_a_run_does_not_split_the_commission() {
+    let mut ledger = crowded_ledger();
+    ledger.now_ms -= 1;
+    ledger.bind(&miner(MINERS), 1);
+    ledger.now_ms += 1;
+    for mut ledger in intermediate_states(ledger) {
+        ledger.refer(1, &miner(MINERS - 1));
+        ledger.apply_ok(sign_payee(1, &miner(1), &miner(MINERS - 1)));
+        ledger.finish_run();
+        let mut received = [1, MINERS - 1].map(|number| ledger.incentive_totals(&miner(number))[1]);
+        received.sort_unstable();
+        assert_eq!(received, [0, 4_800]);
     }
 }
 
 #[test]
-fn the_public_entries_of_rebates_do_not_tell_whose_fees_bring_a_commission() {
+fn public_rebate_entries_do_not_reveal_referrals() {
     let entries = |action| {
-        let mut books = crowd();
-        books.done(manage_user(1, action));
-        books.finish_run();
-        let mut entries = books.view().journal(JournalQuery::After(None), 1_000).unwrap();
+        let mut ledger = crowded_ledger();
+        ledger.apply_ok(manage_user(1, action));
+        ledger.finish_run();
+        let mut entries = ledger.view().journal(JournalQuery::After(None), 1_000).unwrap();
         entries.retain(|entry| entry.kind == EntryKind::RebatesPaid);
         assert_eq!(entries.len(), 4);
         entries
@@ -215,64 +223,67 @@ fn the_public_entries_of_rebates_do_not_tell_whose_fees_bring_a_commission() {
     assert_eq!(entries(Action::Activate(true)), entries(Action::Suspend(true)));
 }
 
-const SHARERS: u64 = weights::MINERS_PER_STEP as u64 + 6;
+const BLOCK_MINERS: u64 = weights::MINERS_PER_STEP as u64 + 6;
 
 /// Returns a ledger at midnight in which the last six miners of a block are not yet credited. Each
 /// miner's fee is 1,000.
-fn half_handed_out(rules: Incentives) -> Books {
-    let mut books = Books::on(MONDAY, rules);
+fn partly_distributed(rules: Incentives) -> TestLedger {
+    let mut ledger = TestLedger::on(MONDAY, rules);
     let share = |number| sample_share(&miner(number), 1, 1 << 20);
-    books.credit_all((1..SHARERS).map(share).collect());
-    books.done(record_block([1; 32], 1, share(SHARERS)));
-    books.now_ms += DAY_MS - 1;
-    books.done(settle_block([1; 32], SHARERS * 100_000, 1));
-    assert_eq!(books.accounts().undistributed_atomic, 6 * 99_000);
-    books.now_ms += 1;
-    books
+    ledger.credit_all((1..BLOCK_MINERS).map(share).collect());
+    ledger.apply_ok(record_block([1; 32], 1, share(BLOCK_MINERS)));
+    ledger.now_ms += DAY_MS - 1;
+    ledger.apply_ok(settle_block([1; 32], BLOCK_MINERS * 100_000, 1));
+    assert_eq!(ledger.accounts().undistributed_atomic, 6 * 99_000);
+    ledger.now_ms += 1;
+    ledger
 }
 
 #[test]
-fn a_block_that_is_handed_out_across_midnight_is_credited_on_the_day_of_each_part() {
-    let before = half_handed_out(only_tiers(&[tier(0, 0, 4_000)]));
+fn block_distributed_across_midnight_credits_each_part_on_its_day() {
+    let before = partly_distributed(only_tiers(&[tier(0, 0, 4_000)]));
     let all = before.clone().finish_run();
     for steps in [0, 1, all - 2, all - 1, all] {
-        let mut books = before.clone();
-        (0..steps).for_each(|_| books.done(STEP));
-        books.drain();
-        assert_eq!(verify(&books.state).unwrap(), []);
-        books.done(distribute_block([1; 32]));
-        books.done(distribute_block([1; 32]));
-        books.drain();
-        books.finish_run();
-        books.end_day();
-        for number in 1..=SHARERS {
-            let credits = books.credits(&miner(number));
+        let mut ledger = before.clone();
+        (0..steps).for_each(|_| ledger.apply_ok(STEP));
+        ledger.drain();
+        assert_eq!(verify(&ledger.state).unwrap(), []);
+        ledger.apply_ok(distribute_block([1; 32]));
+        ledger.apply_ok(distribute_block([1; 32]));
+        ledger.drain();
+        ledger.finish_run();
+        ledger.end_day();
+        for number in 1..=BLOCK_MINERS {
+            let credits = ledger.credits(&miner(number));
             let credits: Vec<_> = credits.iter().map(|it| (it.day, it.rebate_atomic)).collect();
-            assert_eq!(credits, [(MONDAY + u64::from(number > SHARERS - 6), 400)]);
+            assert_eq!(credits, [(MONDAY + u64::from(number > BLOCK_MINERS - 6), 400)]);
         }
-        let accounts = books.accounts();
+        let accounts = ledger.accounts();
         assert_eq!(accounts.incentives_atomic, 0);
         assert_eq!(
             accounts.fees_pplns_atomic + accounts.donations_atomic,
-            u128::from(SHARERS) * 600
+            u128::from(BLOCK_MINERS) * 600
         );
     }
 }
 
 #[test]
-fn rules_that_change_while_a_block_is_handed_out_give_no_more_than_was_kept_for_them() {
+fn rule_change_during_distribution_pays_at_most_the_set_aside() {
     let flat = |rebate_bps| only_tiers(&[tier(0, 0, rebate_bps)]);
     for (before, after, rebates) in [
         (flat(4_000), Some(flat(10_000)), [400, 1_000]),
         (flat(4_000), None, [0, 0]),
         (flat(0), Some(flat(10_000)), [0, 0]),
     ] {
-        let mut books = half_handed_out(before);
-        books.drain();
-        books.done(set(after));
-        books.done(distribute_block([1; 32]));
-        books.end_day();
-        assert_eq!([1, SHARERS].map(|number| books.got(&miner(number))[0]), rebates);
-        assert_eq!(books.accounts().incentives_atomic, 0);
+        let mut ledger = partly_distributed(before);
+        ledger.drain();
+        ledger.apply_ok(set_incentives(after));
+        ledger.apply_ok(distribute_block([1; 32]));
+        ledger.end_day();
+        assert_eq!(
+            [1, BLOCK_MINERS].map(|number| ledger.incentive_totals(&miner(number))[0]),
+            rebates
+        );
+        assert_eq!(ledger.accounts().incentives_atomic, 0);
     }
 }

@@ -9,16 +9,16 @@ use raftpool_ledger::command::{Account, BonusPeriod, BonusRules, Incentives, Sch
 use raftpool_ledger::incentives::Credit;
 use raftpool_ledger::view::LedgerView;
 
-use super::people::People;
 use super::rules::DAY_MS;
+use super::users::UserModel;
 
 #[derive(Default)]
-pub struct GivingBack {
+pub struct IncentiveModel {
     rules: Option<Incentives>,
-    pub people: People,
-    pub pot: u64,
+    pub people: UserModel,
+    pub bonus_pool: u64,
     /// Number of occurrences of each case, for the coverage check.
-    pub seen: BTreeMap<String, u64>,
+    pub case_counts: BTreeMap<String, u64>,
     /// Work by address and day.
     work: BTreeMap<String, BTreeMap<u64, u128>>,
     /// Fractional PPS and FPPS fees by address, in 2^-64 atomic units.
@@ -47,15 +47,17 @@ pub struct Run {
     pub returned: Vec<(Account, u64)>,
 }
 
-impl GivingBack {
+impl IncentiveModel {
     /// Applies new rules, or returns `None` if they are rejected.
     pub fn set_rules(&mut self, settings: &Settings, now_ms: u64) -> Option<()> {
         let rules = settings.incentives.as_deref().cloned();
         let new = rules.clone().unwrap_or_default();
-        let is_hopeless =
+        let is_unreachable =
             |bonus: BonusRules| bonus.period() == BonusPeriod::Week && bonus.days_min > 7;
-        if most_bps(&new) + settings.donation_bps > 10_000 || new.bonus.is_some_and(is_hopeless) {
-            self.see("rules refused", true);
+        if max_incentive_bps(&new) + settings.donation_bps > 10_000
+            || new.bonus.is_some_and(is_unreachable)
+        {
+            self.count_case("rules refused", true);
             return None;
         }
         if self.bonus().map(|bonus| bonus.period) != new.bonus.map(|bonus| bonus.period) {
@@ -66,16 +68,16 @@ impl GivingBack {
         Some(())
     }
 
-    pub fn see(&mut self, case: &str, is_met: bool) {
-        *self.seen.entry(case.into()).or_default() += u64::from(is_met);
+    pub fn count_case(&mut self, case: &str, is_met: bool) {
+        *self.case_counts.entry(case.into()).or_default() += u64::from(is_met);
     }
 
-    pub fn see_fee(&mut self, scheme: Scheme, is_met: bool) {
-        self.see(&format!("fee: {}", scheme.as_str_name()), is_met);
+    pub fn count_fee_case(&mut self, scheme: Scheme, is_met: bool) {
+        self.count_case(&format!("fee: {}", scheme.as_str_name()), is_met);
     }
 
     pub fn is_setting_aside(&self) -> bool {
-        self.rules.as_ref().is_some_and(|rules| most_bps(rules) > 0)
+        self.rules.as_ref().is_some_and(|rules| max_incentive_bps(rules) > 0)
     }
 
     pub fn bonus(&self) -> Option<BonusRules> {
@@ -86,7 +88,7 @@ impl GivingBack {
         self.fees.iter().map(|fee| fee.set_aside).sum()
     }
 
-    pub fn note_work(&mut self, miner: &str, now_ms: u64, work: u64) {
+    pub fn record_work(&mut self, miner: &str, now_ms: u64, work: u64) {
         self.people.first_share_ms.entry(miner.into()).or_insert(now_ms);
         let days = self.work.entry(miner.into()).or_default();
         *days.entry(now_ms / DAY_MS).or_default() += u128::from(work);
@@ -102,7 +104,7 @@ impl GivingBack {
     }
 
     /// Records a fee of which `source` retained `kept`, and returns the amount set aside from that.
-    pub fn note_fee(
+    pub fn record_fee(
         &mut self,
         miner: &str,
         now_ms: u64,
@@ -110,10 +112,10 @@ impl GivingBack {
         source: Account,
         kept: u64,
     ) -> u64 {
-        let bps = self.rules.as_ref().map_or(0, most_bps);
+        let bps = self.rules.as_ref().map_or(0, max_incentive_bps);
         let most = (u128::from(amount) * u128::from(bps)).div_ceil(10_000) as u64;
         let set_aside = most.min(kept);
-        self.see("fee: too little is kept", kept < most);
+        self.count_case("fee: too little is kept", kept < most);
         if most > 0 {
             self.fees.push(Fee {
                 miner: miner.into(),
@@ -130,8 +132,8 @@ impl GivingBack {
     pub fn compare(&self, view: &LedgerView<'_>) {
         for miner in self.work.keys() {
             let newest = view.credits(miner, None, 1).unwrap().pop();
-            let shown = newest.filter(|credit| credit.day + 1 == self.next_day);
-            assert_eq!(shown.as_ref(), self.credits.get(miner), "{miner}");
+            let actual = newest.filter(|credit| credit.day + 1 == self.next_day);
+            assert_eq!(actual.as_ref(), self.credits.get(miner), "{miner}");
             let open = self.fees.iter().filter(|fee| fee.miner == *miner);
             let open: u64 = open.map(|fee| fee.amount).sum();
             assert_eq!(view.open_fees_atomic(miner).unwrap(), open, "{miner}");
@@ -156,7 +158,7 @@ impl GivingBack {
             let last = days.rev().find(|day| begins(day + 1));
             if let Some(last) = last.filter(|last| *last >= self.announced_on) {
                 let first = (0..=last).rev().find(|day| begins(*day)).unwrap();
-                self.share_pot(bonus, last, last + 1 - first, held, &mut run);
+                self.distribute_bonus_pool(bonus, last, last + 1 - first, held, &mut run);
             }
         }
         run
@@ -169,84 +171,88 @@ impl GivingBack {
             return;
         }
         let rules = self.rules.clone().unwrap_or_default();
-        let mut credit = self.standing(&rules, miner, day);
+        let mut credit = self.tier_credit(&rules, miner, day);
         credit.fee_atomic = fees.iter().map(|fee| fee.amount).sum();
         credit.set_aside_atomic = fees.iter().map(|fee| fee.set_aside).sum();
-        let mut left = credit.set_aside_atomic;
+        let mut remaining = credit.set_aside_atomic;
 
-        let rebate = self.take("rebate", part(credit.fee_atomic, credit.rebate_bps), &mut left);
+        let rebate =
+            self.take("rebate", part(credit.fee_atomic, credit.rebate_bps), &mut remaining);
         credit.rebate_atomic = rebate;
         run.credited.push((miner.into(), rebate));
         let rest = credit.fee_atomic - rebate;
         match self.people.payee_for(miner, day) {
             Ok(payee) => {
-                let commission = self.take("commission", part(rest, rules.referral_bps), &mut left);
+                let commission =
+                    self.take("commission", part(rest, rules.referral_bps), &mut remaining);
                 credit.to_referrer_atomic = commission;
-                self.people.note_commission(miner, commission);
+                self.people.record_commission(miner, commission);
                 if commission > 0 {
-                    let of_payee = self.credits.entry(payee.clone()).or_default();
-                    of_payee.day = day;
-                    of_payee.commission_atomic += commission;
+                    let payee_credit = self.credits.entry(payee.clone()).or_default();
+                    payee_credit.day = day;
+                    payee_credit.commission_atomic += commission;
                 }
                 run.credited.push((payee, commission));
             }
-            Err(why) => self.see(why, part(rest, rules.referral_bps) > 0),
+            Err(reason) => self.count_case(reason, part(rest, rules.referral_bps) > 0),
         }
-        let pot_bps = rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
-        credit.to_pot_atomic = self.take("into the pot", part(rest, pot_bps), &mut left);
-        self.pot += credit.to_pot_atomic;
+        let bonus_pool_bps = rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
+        credit.to_pot_atomic =
+            self.take("into the pot", part(rest, bonus_pool_bps), &mut remaining);
+        self.bonus_pool += credit.to_pot_atomic;
 
-        self.see("rebate: of a missed day", rebate > 0 && fees[0].day < day);
-        self.see("returned: switched off", self.rules.is_none());
+        self.count_case("rebate: of a missed day", rebate > 0 && fees[0].day < day);
+        self.count_case("returned: switched off", self.rules.is_none());
         let mut sources = BTreeMap::<Account, u128>::new();
         for fee in fees.iter().filter(|fee| fee.set_aside > 0) {
             *sources.entry(fee.source).or_default() += u128::from(fee.set_aside);
         }
         while let Some((source, own)) = sources.pop_first() {
-            let back = (u128::from(left) * own / (own + sources.values().sum::<u128>())) as u64;
-            left -= back;
+            let back =
+                (u128::from(remaining) * own / (own + sources.values().sum::<u128>())) as u64;
+            remaining -= back;
             run.returned.push((source, back));
         }
         self.credits.insert(miner.into(), credit);
     }
 
     /// Returns a miner's credit for `day`, with the rebate rate and the metrics that determine it.
-    fn standing(&mut self, rules: &Incentives, miner: &str, day: u64) -> Credit {
+    fn tier_credit(&mut self, rules: &Incentives, miner: &str, day: u64) -> Credit {
         let together = self.people.counted_with(miner);
         let month: u128 = self.days(&together, day, 30).iter().sum();
         let hashrate = (month / (30 * 86_400)) as u64;
-        let loyal_days = steady_days(&self.days(&together, day, 90), month, 30);
+        let loyal_days = active_days(&self.days(&together, day, 90), month, 30);
         let tiers = rules.tiers.iter().copied();
         let reached =
             tiers.filter(|tier| hashrate >= tier.hashrate_min && loyal_days >= tier.days_min);
         let best = reached.max_by_key(|tier| tier.rebate_bps).unwrap_or_default();
-        let by_hand = rules.address_rebates_bps.get(miner).copied().unwrap_or(0);
-        let is_by_tier = best.rebate_bps > by_hand;
-        self.see("rebate: by hand", by_hand > best.rebate_bps);
-        self.see("rebate: by hashrate", is_by_tier && best.hashrate_min > 0);
-        self.see("rebate: by loyalty", is_by_tier && best.days_min > 0);
-        self.see("rebate: counted together", is_by_tier && together.len() > 1);
+        let manual_bps = rules.address_rebates_bps.get(miner).copied().unwrap_or(0);
+        let is_by_tier = best.rebate_bps > manual_bps;
+        self.count_case("rebate: by hand", manual_bps > best.rebate_bps);
+        self.count_case("rebate: by hashrate", is_by_tier && best.hashrate_min > 0);
+        self.count_case("rebate: by loyalty", is_by_tier && best.days_min > 0);
+        self.count_case("rebate: counted together", is_by_tier && together.len() > 1);
         Credit {
             day,
             addresses: together.len() as u32,
             hashrate,
             loyal_days,
-            rebate_bps: best.rebate_bps.max(by_hand),
+            rebate_bps: best.rebate_bps.max(manual_bps),
             ..self.credits.remove(miner).unwrap_or_default()
         }
     }
 
     /// Deducts `requested` from the remaining set-aside, capped at that remainder, and returns the
     /// amount deducted.
-    fn take(&mut self, case: &str, wanted: u64, left: &mut u64) -> u64 {
-        let taken = wanted.min(*left);
-        *left -= taken;
-        self.see(case, taken > 0);
-        self.see(&format!("{case}: capped"), taken < wanted);
+    fn take(&mut self, case: &str, requested: u64, remaining: &mut u64) -> u64 {
+        let taken = requested.min(*remaining);
+        *remaining -= taken;
+        self.count_case(case, taken > 0);
+        self.count_case(&format!("{case}: capped"), taken < requested);
         taken
     }
 
-    fn share_pot(
+    fn distribute_bonus_pool(
         &mut self,
         rules: BonusRules,
         last: u64,
@@ -261,27 +267,27 @@ impl GivingBack {
             let work = |miners: &[String]| self.days(miners, last, length).iter().sum::<u128>();
             let mut together = self.people.counted_with(miner);
             together.retain(counts);
-            let days = steady_days(&self.days(&together, last, length), work(&together), length);
+            let days = active_days(&self.days(&together, last, length), work(&together), length);
             let has_mark = work(&together) * 10_000 >= work(&all) * u128::from(rules.mark_bps);
             let own = work(std::slice::from_ref(miner));
             if own == 0 || !counts(miner) {
-                self.see("no bonus: held", own > 0 && held.contains(miner));
+                self.count_case("no bonus: held", own > 0 && held.contains(miner));
             } else if has_mark && days >= rules.days_min {
                 sharing.push((miner.clone(), own));
             } else {
-                self.see("no bonus: below the mark", days >= rules.days_min);
-                self.see("no bonus: too few days", has_mark);
+                self.count_case("no bonus: below the mark", days >= rules.days_min);
+                self.count_case("no bonus: too few days", has_mark);
             }
         }
-        let pot = self.pot;
-        if pot < rules.pot_min_atomic {
-            return self.see("no bonus: small pot", pot > 0 && !sharing.is_empty());
+        let bonus_pool = self.bonus_pool;
+        if bonus_pool < rules.pot_min_atomic {
+            return self.count_case("no bonus: small pot", bonus_pool > 0 && !sharing.is_empty());
         }
         let total: u128 = sharing.iter().map(|(_, own)| own).sum();
         for (miner, own) in sharing {
-            let bonus = (u128::from(pot) * own / total) as u64;
-            self.pot -= bonus;
-            self.see(&format!("bonus: {}", rules.period().as_str_name()), bonus > 0);
+            let bonus = (u128::from(bonus_pool) * own / total) as u64;
+            self.bonus_pool -= bonus;
+            self.count_case(&format!("bonus: {}", rules.period().as_str_name()), bonus > 0);
             run.credited.push((miner, bonus));
         }
     }
@@ -296,12 +302,12 @@ impl GivingBack {
 }
 
 /// Returns the largest part of a fee that `rules` can pay out, in basis points, rounded up.
-fn most_bps(rules: &Incentives) -> u32 {
+fn max_incentive_bps(rules: &Incentives) -> u32 {
     let tiers = rules.tiers.iter().map(|tier| &tier.rebate_bps);
     let rebates = tiers.chain(rules.address_rebates_bps.values()).chain(&[0]);
-    let of_rest = rules.referral_bps + rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
-    let given = rebates.map(|rebate| rebate * 10_000 + (10_000 - rebate) * of_rest);
-    given.max().unwrap().div_ceil(10_000)
+    let remainder_bps = rules.referral_bps + rules.bonus.map_or(0, |bonus| bonus.fee_part_bps);
+    let totals = rebates.map(|rebate| rebate * 10_000 + (10_000 - rebate) * remainder_bps);
+    totals.max().unwrap().div_ceil(10_000)
 }
 
 fn part(amount: u64, bps: u32) -> u64 {
@@ -309,9 +315,9 @@ fn part(amount: u64, bps: u32) -> u64 {
 }
 
 /// Counts the days whose work is nonzero and at least half of the daily average, `sum / length`.
-fn steady_days(days: &[u128], sum: u128, length: u64) -> u32 {
-    let is_steady = |work: &&u128| **work > 0 && **work * 2 * u128::from(length) >= sum;
-    days.iter().filter(is_steady).count() as u32
+fn active_days(days: &[u128], sum: u128, length: u64) -> u32 {
+    let is_active = |work: &&u128| **work > 0 && **work * 2 * u128::from(length) >= sum;
+    days.iter().filter(is_active).count() as u32
 }
 
 fn begins_period(period: BonusPeriod, day: u64) -> bool {

@@ -15,10 +15,10 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::view::{Accounts, LedgerView, PayoutStatus};
-use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
+use raftpool_ledger::{BLOCK_SCORE, Outcome};
 use ruint::aliases::U256;
 
-use super::incentives::GivingBack;
+use super::incentives::IncentiveModel;
 use super::rules::{DAY_MS, Rules};
 
 const MAX_SUPPLY: u64 = 1_840_000_000_000_000;
@@ -30,8 +30,8 @@ pub type Expected = Option<String>;
 pub fn summary(outcome: &Outcome) -> Expected {
     match outcome {
         Outcome::Rejected(_) => None,
-        Outcome::SharesCredited { credited, refused } => {
-            Some(format!("credited {credited}, refused {}", refused.len()))
+        Outcome::SharesCredited { credited, rejected } => {
+            Some(format!("credited {credited}, refused {}", rejected.len()))
         }
         other => Some(format!("{other:?}")),
     }
@@ -45,32 +45,32 @@ pub struct Model {
     epochs: BTreeMap<u64, u64>,
     batches: BTreeSet<(u64, u64, u64)>,
     /// The miner and score of all PPLNS work, in order of arrival.
-    line: Vec<(String, u128)>,
+    pplns_work: Vec<(String, u128)>,
     window_start: u128,
     work: BTreeMap<String, u128>,
     blocks: BTreeMap<Vec<u8>, Block>,
-    miners: BTreeMap<String, Money>,
-    accounts: Sums,
-    till: Till,
+    miners: BTreeMap<String, MinerFunds>,
+    accounts: PoolAccounts,
+    pps: PpsState,
     /// First topoheight and fees of each published network sample.
     samples: Vec<(u64, u64)>,
     payouts: Vec<Payout>,
     transactions: BTreeMap<Vec<u8>, usize>,
     /// Hash, worker and expiry, keyed by address and token ID.
     tokens: BTreeMap<(String, Vec<u8>), Token>,
-    guarded: BTreeSet<String>,
+    token_required: BTreeSet<String>,
     time_ms: u64,
     /// Ban expiry by worker, including expired bans.
     bans: BTreeMap<(String, String), u64>,
     rules: Rules,
-    pub incentives: GivingBack,
+    pub incentives: IncentiveModel,
     /// 0 until a version is finalized.
     finalized_version: u32,
 }
 
 type Token = (Vec<u8>, String, u64);
 
-struct Booked {
+struct AcceptedShare {
     miner: String,
     scheme: Scheme,
     difficulty: u64,
@@ -81,7 +81,7 @@ struct Booked {
 }
 
 #[derive(Default, Debug, PartialEq)]
-struct Money {
+struct MinerFunds {
     balance: u64,
     in_flight: u64,
     paid: u64,
@@ -91,7 +91,7 @@ struct Money {
 }
 
 #[derive(Default, Debug, PartialEq)]
-struct Sums {
+struct PoolAccounts {
     income: u64,
     deposits: u64,
     reconciled: u64,
@@ -106,7 +106,7 @@ struct Sums {
 /// The block reward and income from the latest PPS or FPPS share, and whether the reserve is
 /// exhausted.
 #[derive(Default)]
-struct Till {
+struct PpsState {
     is_exhausted: bool,
     reward: u64,
     income: u64,
@@ -120,8 +120,8 @@ struct Block {
     expected: u64,
     weights: BTreeMap<String, u128>,
     is_final: bool,
-    is_given_up: bool,
-    is_forgotten: bool,
+    is_orphaned: bool,
+    has_lost_weights: bool,
     height: u64,
     heights_late: u32,
     /// The amount received, once the block is settled.
@@ -132,7 +132,7 @@ struct Payout {
     nonce: u64,
     payees: Vec<Payee>,
     variants: BTreeMap<Vec<u8>, SignPayout>,
-    end: Option<End>,
+    end: Option<PayoutEnd>,
     needs_approval: bool,
     is_approved: bool,
     /// The pool's fee budget by source scheme, in spending order.
@@ -140,7 +140,7 @@ struct Payout {
     reserved_at_ms: u64,
 }
 
-enum End {
+enum PayoutEnd {
     Confirmed(Vec<u8>),
     Released,
     Abandoned { keeps_nonce: bool },
@@ -162,7 +162,7 @@ impl Model {
             body @ (Body::RegisterUser(_)
             | Body::LogIn(_)
             | Body::ManageUser(_)
-            | Body::ByUser(_)) => self.by_people(body),
+            | Body::ByUser(_)) => self.apply_user_command(body),
             Body::CreditShares(batch) => self.credit(batch),
             Body::RecordBlock(block) => self.record(block),
             Body::SettleBlock(block) => self.settle(block),
@@ -184,11 +184,11 @@ impl Model {
             Body::PausePayouts(pause) => self.pause(pause),
             Body::ReconcilePayouts(found) => self.reconcile(found),
             body @ (Body::ApprovePayout(_) | Body::RejectPayout(_) | Body::AbandonPayout(_)) => {
-                self.decide(body)
+                self.apply_operator_decision(body)
             }
             body @ (Body::OpenOwnerSession(_)
             | Body::CloseOwnerSession(_)
-            | Body::ChangeByOwner(_)) => self.by_owner(body),
+            | Body::ChangeByOwner(_)) => self.apply_owner_command(body),
             Body::BeginAnew(begin) => {
                 self.rules.owners.end_all();
                 self.finalized_version = self.finalized_version.max(begin.version);
@@ -196,15 +196,15 @@ impl Model {
             }
             Body::FinalizeVersion(finalize) if finalize.term != term => None,
             Body::FinalizeVersion(finalize) => self.finalize(finalize.version),
-            Body::MakeToken(make) => self.make_token(make),
+            Body::MakeToken(creation) => self.create_token(creation),
             Body::RevokeToken(revoke) => {
                 let key = (revoke.miner.clone(), revoke.token_id.clone());
                 self.tokens.remove(&key).map(|_| "Done".into())
             }
             Body::RequireToken(rule) => {
                 match rule.is_required {
-                    true => self.guarded.insert(rule.miner.clone()),
-                    false => self.guarded.remove(&rule.miner),
+                    true => self.token_required.insert(rule.miner.clone()),
+                    false => self.token_required.remove(&rule.miner),
                 };
                 Some("Done".into())
             }
@@ -221,7 +221,7 @@ impl Model {
         for (miner, amount) in run.credited {
             self.miners.get_mut(&miner).unwrap().balance += amount;
         }
-        let Sums { reserve, fees, .. } = &mut self.accounts;
+        let PoolAccounts { reserve, fees, .. } = &mut self.accounts;
         for (source, amount) in run.returned {
             match source {
                 Account::Reserve => *reserve += amount,
@@ -232,7 +232,7 @@ impl Model {
         Some("Done".into())
     }
 
-    fn by_people(&mut self, body: &Body) -> Expected {
+    fn apply_user_command(&mut self, body: &Body) -> Expected {
         let people = &mut self.incentives.people;
         people.apply(body, &mut self.rules.owners, self.time_ms)?;
         Some("Done".into())
@@ -259,56 +259,56 @@ impl Model {
         let block = self.blocks.get_mut(&command.hash);
         let block = block.filter(|block| !block.is_final)?;
         block.is_final = true;
-        block.is_given_up = true;
+        block.is_orphaned = true;
         let has_weights = matches!(block.scheme, Scheme::Pplns | Scheme::Unspecified);
-        block.is_forgotten = has_weights && !command.keeps_weights;
+        block.has_lost_weights = has_weights && !command.keeps_weights;
         Some("Done".into())
     }
 
     fn reopen(&mut self, command: &ReopenBlock) -> Expected {
         let block = self.blocks.get_mut(&command.hash);
-        let block = block.filter(|block| block.is_given_up && !block.is_forgotten)?;
+        let block = block.filter(|block| block.is_orphaned && !block.has_lost_weights)?;
         block.is_final = false;
-        block.is_given_up = false;
+        block.is_orphaned = false;
         Some("Done".into())
     }
 
     /// Applies an operator's approval, rejection or abandonment of a payout.
-    fn decide(&mut self, body: &Body) -> Expected {
+    fn apply_operator_decision(&mut self, body: &Body) -> Expected {
         match body {
             Body::ApprovePayout(approve) => {
-                let open = self.open_with(approve.payout_id)?;
+                let open = self.open_with_id(approve.payout_id)?;
                 let payout = &mut self.payouts[open];
                 payout.is_approved |= payout.needs_approval;
                 payout.needs_approval.then(|| "Done".into())
             }
             Body::RejectPayout(reject) => {
-                let open = self.open_with(reject.payout_id)?;
+                let open = self.open_with_id(reject.payout_id)?;
                 if !self.payouts[open].variants.is_empty() {
                     return None;
                 }
-                self.give_back(open, End::Released);
+                self.refund_payout(open, PayoutEnd::Released);
                 self.paused = true;
                 Some("Done".into())
             }
             Body::AbandonPayout(abandon) => {
                 let position = (abandon.payout_id as usize).checked_sub(1)?;
-                if matches!(self.payouts.get(position)?.end, Some(End::Abandoned { .. })) {
+                if matches!(self.payouts.get(position)?.end, Some(PayoutEnd::Abandoned { .. })) {
                     return Some("Done".into());
                 }
-                let open = self.open_with(abandon.payout_id)?;
+                let open = self.open_with_id(abandon.payout_id)?;
                 if self.payouts[open].variants.is_empty() || !self.paused {
                     return None;
                 }
                 let keeps_nonce = abandon.keeps_nonce;
-                self.give_back(open, End::Abandoned { keeps_nonce });
+                self.refund_payout(open, PayoutEnd::Abandoned { keeps_nonce });
                 Some("Done".into())
             }
             _ => None,
         }
     }
 
-    fn by_owner(&mut self, body: &Body) -> Expected {
+    fn apply_owner_command(&mut self, body: &Body) -> Expected {
         let is_known = |miner: &String| self.miners.contains_key(miner);
         match body {
             Body::OpenOwnerSession(open) => {
@@ -325,7 +325,7 @@ impl Model {
                 if !change.referral_code.is_empty() {
                     let people = &mut self.incentives.people;
                     let bound = people.bind(&change.miner, &change.referral_code, self.time_ms);
-                    self.incentives.see(bound.unwrap_or_else(|why| why), true);
+                    self.incentives.count_case(bound.unwrap_or_else(|reason| reason), true);
                     bound.ok()?;
                 }
                 Some(done)
@@ -334,15 +334,15 @@ impl Model {
         }
     }
 
-    fn make_token(&mut self, make: &MakeToken) -> Expected {
-        if make.expires_at_ms == 1 {
+    fn create_token(&mut self, creation: &MakeToken) -> Expected {
+        if creation.expires_at_ms == 1 {
             return None;
         }
-        let key = (make.miner.clone(), make.token_hash[..8].to_vec());
-        let (hash, worker) = (make.token_hash.clone(), make.worker.clone());
-        let token = (hash, worker, make.expires_at_ms);
+        let key = (creation.miner.clone(), creation.token_hash[..8].to_vec());
+        let (hash, worker) = (creation.token_hash.clone(), creation.worker.clone());
+        let token = (hash, worker, creation.expires_at_ms);
         let known = self.tokens.entry(key).or_insert(token);
-        (known.0 == make.token_hash).then(|| "Done".into())
+        (known.0 == creation.token_hash).then(|| "Done".into())
     }
 
     fn lift(&mut self, lift: &LiftBan) -> Expected {
@@ -380,9 +380,9 @@ impl Model {
         }
         self.epochs.insert(batch.node_id, batch.epoch);
         let accepted = self.assign(&command.shares, false);
-        let refused = command.shares.len() - accepted.len();
-        self.book(&accepted);
-        Some(format!("credited {}, refused {refused}", accepted.len()))
+        let rejected = command.shares.len() - accepted.len();
+        self.record_shares(&accepted);
+        Some(format!("credited {}, refused {rejected}", accepted.len()))
     }
 
     /// Accepts consecutive samples of ten blocks each.
@@ -407,7 +407,7 @@ impl Model {
     }
 
     /// Returns the accepted shares of one command, with their schemes and payments.
-    fn assign(&mut self, shares: &[Share], is_finder: bool) -> Vec<Booked> {
+    fn assign(&mut self, shares: &[Share], is_finder: bool) -> Vec<AcceptedShare> {
         let settings = self.settings.clone().unwrap();
         let is_offered = |scheme| match scheme {
             Scheme::Pplns => settings.pplns_offered,
@@ -418,65 +418,67 @@ impl Model {
         };
         let spendable = self.accounts.reserve.saturating_sub(settings.reserve_floor_atomic);
         let mut left = U256::from(spendable) << 64;
-        let mut is_looked_at = false;
+        let mut is_reserve_checked = false;
         let mut accepted = Vec::new();
         for share in shares {
-            let Some(mut booked) = self.check(share) else {
+            let Some(mut entry) = self.check(share) else {
                 continue;
             };
-            if !is_finder && !is_offered(booked.scheme) {
+            if !is_finder && !is_offered(entry.scheme) {
                 continue;
             }
-            if !matches!(booked.scheme, Scheme::Pps | Scheme::Fpps) {
-                accepted.push(booked);
+            if !matches!(entry.scheme, Scheme::Pps | Scheme::Fpps) {
+                accepted.push(entry);
                 continue;
             }
-            if !std::mem::replace(&mut is_looked_at, true) && spendable >= 10 * self.till.income {
-                self.till.is_exhausted = false;
+            if !std::mem::replace(&mut is_reserve_checked, true)
+                && spendable >= 10 * self.pps.income
+            {
+                self.pps.is_exhausted = false;
             }
             if share.expected_reward_atomic > 0 {
-                self.till.reward = share.expected_reward_atomic;
+                self.pps.reward = share.expected_reward_atomic;
             }
-            if self.till.reward == 0 {
+            if self.pps.reward == 0 {
                 if is_finder || settings.pplns_offered {
-                    booked.scheme = Scheme::Pplns;
-                    accepted.push(booked);
+                    entry.scheme = Scheme::Pplns;
+                    accepted.push(entry);
                 }
                 continue;
             }
-            let fee = match booked.scheme {
+            let fee = match entry.scheme {
                 Scheme::Pps => settings.pps_fee_bps,
                 _ => settings.fpps_fee_bps,
             };
-            let score = booked.score.min(SCORE_OF_A_BLOCK);
-            let income = match booked.scheme {
-                Scheme::Fpps => self.till.reward + self.average_fees(),
-                _ => self.till.reward,
+            let score = entry.score.min(BLOCK_SCORE);
+            let income = match entry.scheme {
+                Scheme::Fpps => self.pps.reward + self.average_fees(),
+                _ => self.pps.reward,
             };
-            self.till.income = income;
+            self.pps.income = income;
             let full = score * u128::from(income);
             let payment = full * u128::from(10_000 - fee) / 10_000;
             let (fee, cost) = match self.incentives.is_setting_aside() {
                 true => (full - payment, U256::from(full + (2 << 64))),
                 false => (0, U256::from(payment + (1 << 64))),
             };
-            if !self.till.is_exhausted && cost <= left {
+            if !self.pps.is_exhausted && cost <= left {
                 left -= cost;
-                (booked.payment, booked.fee) = (payment, fee);
-                accepted.push(booked);
+                (entry.payment, entry.fee) = (payment, fee);
+                accepted.push(entry);
                 continue;
             }
-            self.till.is_exhausted = true;
+            self.pps.is_exhausted = true;
             if is_finder || settings.pplns_offered {
-                booked.scheme = Scheme::Pplns;
-                accepted.push(booked);
+                entry.scheme = Scheme::Pplns;
+                accepted.push(entry);
             }
         }
         accepted
     }
 
     /// Validates a share and returns it with its requested scheme, before any fallback to PPLNS.
-    fn check(&self, share: &Share) -> Option<Booked> {
+    fn check(&self, share: &Share) -> Option<AcceptedShare> {
         let listener = Scheme::try_from(share.listener_scheme).ok()?;
         let scheme = match share.scheme {
             0 => {
@@ -494,7 +496,7 @@ impl Model {
             return None;
         }
         let score: U256 = (U256::from(share.difficulty) << 64) / network;
-        Some(Booked {
+        Some(AcceptedShare {
             miner: share.miner.clone(),
             scheme,
             difficulty: share.difficulty,
@@ -504,16 +506,16 @@ impl Model {
         })
     }
 
-    fn book(&mut self, accepted: &[Booked]) {
+    fn record_shares(&mut self, accepted: &[AcceptedShare]) {
         let mut order = Vec::new();
         let mut scores: BTreeMap<String, u128> = BTreeMap::new();
-        for Booked { miner, scheme, difficulty, score, payment, fee } in accepted {
-            self.incentives.note_work(miner, self.time_ms, *difficulty);
-            self.incentives.see_fee(*scheme, fee >> 64 > 0);
+        for AcceptedShare { miner, scheme, difficulty, score, payment, fee } in accepted {
+            self.incentives.record_work(miner, self.time_ms, *difficulty);
+            self.incentives.count_fee_case(*scheme, fee >> 64 > 0);
             let money = self.miners.entry(miner.clone()).or_default();
             money.fraction += payment;
             let whole = (money.fraction >> 64) as u64;
-            money.fraction %= SCORE_OF_A_BLOCK;
+            money.fraction %= BLOCK_SCORE;
             money.balance += whole;
             self.accounts.reserve -= whole;
             *self.work.entry(miner.clone()).or_default() += u128::from(*difficulty);
@@ -528,24 +530,24 @@ impl Model {
             return;
         }
         for miner in order {
-            let own = accepted.iter().filter(|booked| booked.miner == miner);
+            let own = accepted.iter().filter(|entry| entry.miner == miner);
             let incentives = &mut self.incentives;
-            let fee = incentives.carry(&miner, own.map(|booked| booked.fee).sum());
+            let fee = incentives.carry(&miner, own.map(|entry| entry.fee).sum());
             self.accounts.reserve -=
-                incentives.note_fee(&miner, self.time_ms, fee, Account::Reserve, fee);
+                incentives.record_fee(&miner, self.time_ms, fee, Account::Reserve, fee);
             let score = scores.get(&miner).copied().unwrap_or_default();
-            self.line.push((miner, score));
+            self.pplns_work.push((miner, score));
         }
         let milli = self.settings.as_ref().unwrap().pplns_window_milli;
-        let bound = u128::from(milli) * SCORE_OF_A_BLOCK / 1_000;
-        let total: u128 = self.line.iter().map(|(_, score)| score).sum();
+        let bound = u128::from(milli) * BLOCK_SCORE / 1_000;
+        let total: u128 = self.pplns_work.iter().map(|(_, score)| score).sum();
         self.window_start = self.window_start.max(total.saturating_sub(bound));
     }
 
     fn window(&self) -> BTreeMap<String, u128> {
         let mut window = BTreeMap::new();
         let mut position = 0;
-        for (miner, score) in &self.line {
+        for (miner, score) in &self.pplns_work {
             let end = position + score;
             let inside = end.saturating_sub(position.max(self.window_start));
             if inside > 0 {
@@ -561,9 +563,9 @@ impl Model {
             return Some("Done".into());
         }
         let share = command.share.as_ref().unwrap();
-        let booked = self.assign(std::slice::from_ref(share), true).pop()?;
-        let (finder, scheme) = (booked.miner.clone(), booked.scheme);
-        self.book(&[booked]);
+        let entry = self.assign(std::slice::from_ref(share), true).pop()?;
+        let (finder, scheme) = (entry.miner.clone(), entry.scheme);
+        self.record_shares(&[entry]);
         let settings = self.settings.as_ref().unwrap();
         let (fee_bps, mut weights) = match scheme {
             Scheme::Solo => (settings.solo_fee_bps, BTreeMap::new()),
@@ -582,8 +584,8 @@ impl Model {
             expected: share.expected_reward_atomic,
             weights,
             is_final: false,
-            is_given_up: false,
-            is_forgotten: false,
+            is_orphaned: false,
+            has_lost_weights: false,
             height: command.height,
             heights_late: command.heights_late,
             paid: None,
@@ -595,8 +597,8 @@ impl Model {
     fn settle(&mut self, command: &SettleBlock) -> Expected {
         let block = self.blocks.get_mut(&command.hash).filter(|block| !block.is_final)?;
         let amount = command.amount_atomic;
-        let came_in = u128::from(self.accounts.came_in());
-        if amount == 0 || came_in + u128::from(amount) > u128::from(MAX_SUPPLY) {
+        let total_inflow = u128::from(self.accounts.total_inflow());
+        if amount == 0 || total_inflow + u128::from(amount) > u128::from(MAX_SUPPLY) {
             return None;
         }
         block.is_final = true;
@@ -624,8 +626,8 @@ impl Model {
         for (miner, weight) in &block.weights {
             let part = |of: u64| (U256::from(of) * U256::from(*weight) / total).to::<u64>();
             let (own, kept) = (part(fee), part(fee - donation));
-            let set_aside = self.incentives.note_fee(miner, self.time_ms, own, source, kept);
-            self.incentives.see_fee(block.scheme, set_aside > 0);
+            let set_aside = self.incentives.record_fee(miner, self.time_ms, own, source, kept);
+            self.incentives.count_fee_case(block.scheme, set_aside > 0);
             *held -= set_aside;
         }
         accounts.donations += donation;
@@ -656,14 +658,14 @@ impl Model {
             return None;
         }
         if from == A::Deposits {
-            let came_in = self.accounts.came_in();
-            self.accounts.deposits += (amount <= MAX_SUPPLY - came_in).then_some(amount)?;
+            let total_inflow = self.accounts.total_inflow();
+            self.accounts.deposits += (amount <= MAX_SUPPLY - total_inflow).then_some(amount)?;
         } else {
             let held = match fee(from) {
                 Some(scheme) => self.accounts.fees.entry(scheme.into()).or_default(),
                 None if from == A::Reserve => &mut self.accounts.reserve,
                 None if from == A::Rounding => &mut self.accounts.rounding,
-                None if from == A::Bonus => &mut self.incentives.pot,
+                None if from == A::Bonus => &mut self.incentives.bonus_pool,
                 None => &mut self.accounts.donations,
             };
             *held = held.checked_sub(amount)?;
@@ -671,7 +673,7 @@ impl Model {
         match (to, fee(to)) {
             (_, Some(scheme)) => *self.accounts.fees.entry(scheme.into()).or_default() += amount,
             (A::Reserve, _) => self.accounts.reserve += amount,
-            (A::Bonus, _) => self.incentives.pot += amount,
+            (A::Bonus, _) => self.incentives.bonus_pool += amount,
             (A::Donations, _) => self.accounts.donations += amount,
             _ => self.miners.get_mut(&funds.miner)?.balance += amount,
         }
@@ -692,8 +694,10 @@ impl Model {
             return is_same.then(|| "Done".into());
         }
         let is_used = |payout: &Payout| {
-            matches!(payout.end, Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false }))
-                && payout.nonce >= command.nonce
+            matches!(
+                payout.end,
+                Some(PayoutEnd::Confirmed(_) | PayoutEnd::Abandoned { keeps_nonce: false })
+            ) && payout.nonce >= command.nonce
         };
         if self.paused
             || command.payout_id != self.payouts.len() as u64 + 1
@@ -714,14 +718,19 @@ impl Model {
             || command.payees.len() > payees_max
             || addresses.len() != command.payees.len()
             || !command.payees.iter().all(is_payable)
-            || !self.rules.allow(command, settings, self.time_ms, self.accounts.fees.values().sum())
+            || !self.rules.allows_reservation(
+                command,
+                settings,
+                self.time_ms,
+                self.accounts.fees.values().sum(),
+            )
         {
             return None;
         }
         let debits: u64 = command.payees.iter().map(|p| p.debit_atomic).sum();
         let needs_approval =
             settings.payout_approval_above_atomic.is_some_and(|above| debits > above);
-        self.rules.take(self.time_ms, debits);
+        self.rules.record_debits(self.time_ms, debits);
         let pool_budget = self.accounts.draw(command.pool_fee_budget_atomic);
         for payee in &command.payees {
             let miner = self.miners.get_mut(&payee.address).unwrap();
@@ -767,7 +776,7 @@ impl Model {
     fn confirm(&mut self, command: &ConfirmPayout) -> Expected {
         let payout = self.payouts.get_mut((command.payout_id as usize).checked_sub(1)?)?;
         match &payout.end {
-            Some(End::Confirmed(hash)) if *hash == command.tx_hash => {
+            Some(PayoutEnd::Confirmed(hash)) if *hash == command.tx_hash => {
                 return Some("Done".into());
             }
             Some(_) => return None,
@@ -800,7 +809,7 @@ impl Model {
             miner.network_fees += part(payee) - back;
         }
         assert_eq!(left, 0);
-        payout.end = Some(End::Confirmed(command.tx_hash.clone()));
+        payout.end = Some(PayoutEnd::Confirmed(command.tx_hash.clone()));
         Some("Done".into())
     }
 
@@ -810,7 +819,7 @@ impl Model {
             return None;
         }
         if let Some(spend) = &command.spend {
-            self.find_spend(spend)?;
+            self.reconcile_spend(spend)?;
         }
         self.must_reconcile &= !command.is_complete;
         Some("Done".into())
@@ -818,16 +827,17 @@ impl Model {
 
     /// Records an executed transaction at most once. Returns `None`, without changing anything, if
     /// it is rejected.
-    fn find_spend(&mut self, spend: &ExecutedSpend) -> Option<()> {
+    fn reconcile_spend(&mut self, spend: &ExecutedSpend) -> Option<()> {
         let owner = self.transactions.get(&spend.tx_hash).copied();
-        let is_it = |end: &End| matches!(end, End::Confirmed(hash) if *hash == spend.tx_hash);
-        if owner.is_some_and(|owner| self.payouts[owner].end.as_ref().is_some_and(is_it)) {
+        let is_confirmed =
+            |end: &PayoutEnd| matches!(end, PayoutEnd::Confirmed(hash) if *hash == spend.tx_hash);
+        if owner.is_some_and(|owner| self.payouts[owner].end.as_ref().is_some_and(is_confirmed)) {
             return Some(());
         }
         let addresses: BTreeSet<_> = spend.payees.iter().map(|paid| &paid.address).collect();
-        let is_good = |paid: &PaidTo| paid.amount_atomic > 0 && paid.address != "pool";
-        let is_whole = addresses.len() == spend.payees.len() && !addresses.is_empty();
-        if !is_whole || !spend.payees.iter().all(is_good) {
+        let is_valid = |paid: &PaidTo| paid.amount_atomic > 0 && paid.address != "pool";
+        let is_well_formed = addresses.len() == spend.payees.len() && !addresses.is_empty();
+        if !is_well_formed || !spend.payees.iter().all(is_valid) {
             return None;
         }
         let open = self.open();
@@ -849,7 +859,7 @@ impl Model {
         let is_used = |payout: &Payout| {
             let uses = matches!(
                 payout.end,
-                Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false })
+                Some(PayoutEnd::Confirmed(_) | PayoutEnd::Abandoned { keeps_nonce: false })
             );
             uses && payout.nonce >= spend.nonce
         };
@@ -858,16 +868,16 @@ impl Model {
         }
         if let Some(open) = open {
             let end = match self.payouts[open].variants.is_empty() {
-                true => End::Released,
-                false => End::Abandoned { keeps_nonce: true },
+                true => PayoutEnd::Released,
+                false => PayoutEnd::Abandoned { keeps_nonce: true },
             };
-            self.give_back(open, end);
+            self.refund_payout(open, end);
         }
-        self.book_spend(spend);
+        self.record_spend(spend);
         Some(())
     }
 
-    fn book_spend(&mut self, spend: &ExecutedSpend) {
+    fn record_spend(&mut self, spend: &ExecutedSpend) {
         let settings = self.settings.as_ref().unwrap();
         let is_borne_by_pool = settings.network_fee_payer() == NetworkFeePayer::Pool;
         let pool_fees: u64 = self.accounts.fees.values().sum();
@@ -889,7 +899,7 @@ impl Model {
             payees.push(Payee { address, debit_atomic, transfer_atomic });
         }
         let debits = payees.iter().map(|payee| payee.debit_atomic).sum();
-        self.rules.take(self.time_ms, debits);
+        self.rules.record_debits(self.time_ms, debits);
         let tx_hash = spend.tx_hash.clone();
         let variant = SignPayout { fee_atomic: spend.fee_atomic, ..SignPayout::default() };
         self.transactions.insert(tx_hash.clone(), self.payouts.len());
@@ -897,7 +907,7 @@ impl Model {
             nonce: spend.nonce,
             payees,
             variants: BTreeMap::from([(tx_hash.clone(), variant)]),
-            end: Some(End::Confirmed(tx_hash)),
+            end: Some(PayoutEnd::Confirmed(tx_hash)),
             needs_approval: false,
             is_approved: false,
             pool_budget,
@@ -909,19 +919,19 @@ impl Model {
         let position = (command.payout_id as usize).checked_sub(1)?;
         let payout = self.payouts.get(position)?;
         match payout.end {
-            Some(End::Released) => return Some("Done".into()),
+            Some(PayoutEnd::Released) => return Some("Done".into()),
             None if payout.variants.is_empty() => {}
             _ => return None,
         }
-        self.give_back(position, End::Released);
+        self.refund_payout(position, PayoutEnd::Released);
         Some("Done".into())
     }
 
-    fn open_with(&self, id: u64) -> Option<usize> {
+    fn open_with_id(&self, id: u64) -> Option<usize> {
         self.open().filter(|open| *open as u64 + 1 == id)
     }
 
-    fn give_back(&mut self, position: usize, end: End) {
+    fn refund_payout(&mut self, position: usize, end: PayoutEnd) {
         let payout = &mut self.payouts[position];
         let debits = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
         for payee in &payout.payees {
@@ -930,8 +940,8 @@ impl Model {
             miner.balance += payee.debit_atomic;
         }
         self.accounts.spend(&payout.pool_budget, 0);
-        if matches!(end, End::Released) {
-            self.rules.give_back(payout.reserved_at_ms, debits);
+        if matches!(end, PayoutEnd::Released) {
+            self.rules.release(payout.reserved_at_ms, debits);
         }
         payout.end = Some(end);
     }
@@ -942,7 +952,7 @@ impl Model {
         let miners = view.miners(None, 1_000).unwrap();
         assert_eq!(miners.len(), self.miners.len());
         for miner in &miners {
-            let money = Money {
+            let money = MinerFunds {
                 balance: miner.balance_atomic,
                 in_flight: miner.in_flight_atomic,
                 paid: miner.paid_atomic,
@@ -973,13 +983,13 @@ impl Model {
             assert_eq!(view.block_shares(&hash, 77_777).unwrap(), block.split(77_777).1);
         }
         self.compare_payouts(view);
-        self.compare_lateness(view);
+        self.compare_block_delays(view);
         self.compare_tokens(view);
         let mut payable = view.payable(1, 1_000).unwrap();
         assert!(payable.is_sorted_by(|a, b| a.1 >= b.1));
         payable.sort();
         let is_payable =
-            |(name, money): &(&String, &Money)| self.rules.is_payable(name, money.balance);
+            |(name, money): &(&String, &MinerFunds)| self.rules.is_payable(name, money.balance);
         let expected = self.miners.iter().filter(is_payable);
         let expected: Vec<_> = expected.map(|(name, m)| (name.clone(), m.balance)).collect();
         assert_eq!(payable, expected);
@@ -998,7 +1008,7 @@ impl Model {
     fn compare_accounts(&self, view: &LedgerView<'_>) {
         let accounts = view.accounts().unwrap();
         let fees = |scheme: Scheme| self.accounts.fees.get(&scheme.into()).copied();
-        let sum = |of: fn(&Money) -> u64| self.miners.values().map(of).map(u128::from).sum();
+        let sum = |of: fn(&MinerFunds) -> u64| self.miners.values().map(of).map(u128::from).sum();
         let expected = self.blocks.values().filter(|block| !block.is_final);
         let expected = expected.map(|block| u128::from(block.expected)).sum();
         let model = Accounts {
@@ -1023,35 +1033,35 @@ impl Model {
             fee_budget_atomic: self.accounts.fee_budget.into(),
             network_fees_pool_atomic: self.accounts.network_fees_pool.into(),
             incentives_atomic: self.incentives.set_aside().into(),
-            bonus_atomic: self.incentives.pot.into(),
+            bonus_atomic: self.incentives.bonus_pool.into(),
             ..Accounts::default()
         };
         assert_eq!(accounts, model);
         let is_exhausted =
             view.reserve().unwrap().is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
-        assert_eq!(is_exhausted, self.till.is_exhausted);
+        assert_eq!(is_exhausted, self.pps.is_exhausted);
     }
 
-    fn compare_lateness(&self, view: &LedgerView<'_>) {
-        let lateness = view.lateness().unwrap();
-        for (class, fate) in lateness.fates.iter().enumerate() {
+    fn compare_block_delays(&self, view: &LedgerView<'_>) {
+        let delays = view.block_delays().unwrap();
+        for (class, outcomes) in delays.outcomes.iter().enumerate() {
             let of_class = |block: &&Block| block.heights_late.min(9) as usize == class;
             let blocks: Vec<&Block> = self.blocks.values().filter(of_class).collect();
             let count = |is: fn(&Block) -> bool| blocks.iter().filter(|block| is(block)).count();
-            assert_eq!(fate.maturing, count(|block| !block.is_final) as u64);
-            assert_eq!(fate.settled, count(|block| block.paid.is_some()) as u64);
+            assert_eq!(outcomes.maturing, count(|block| !block.is_final) as u64);
+            assert_eq!(outcomes.settled, count(|block| block.paid.is_some()) as u64);
             let orphaned = count(|block| block.is_final && block.paid.is_none());
-            assert_eq!(fate.orphaned, orphaned as u64);
+            assert_eq!(outcomes.orphaned, orphaned as u64);
             let paid = blocks.iter().filter_map(|block| block.paid);
-            assert_eq!(fate.amount_atomic, paid.map(u128::from).sum());
+            assert_eq!(outcomes.amount_atomic, paid.map(u128::from).sum());
         }
     }
 
     fn compare_tokens(&self, view: &LedgerView<'_>) {
         for address in ["a", "ab", "b", "c", "pool"] {
-            let gate = view.gate(address).unwrap();
-            assert_eq!(gate.is_required, self.guarded.contains(address));
-            let shown = gate.tokens.into_iter().map(|token| {
+            let gate = view.token_policy(address).unwrap();
+            assert_eq!(gate.is_required, self.token_required.contains(address));
+            let actual = gate.tokens.into_iter().map(|token| {
                 let id = token.id().to_vec();
                 let worker = token.worker.unwrap_or_default();
                 let end = token.expires_at_ms.unwrap_or_default();
@@ -1060,13 +1070,13 @@ impl Model {
             let of_address = |(key, _): &(&(String, Vec<u8>), _)| key.0 == address;
             let expected = self.tokens.iter().filter(of_address);
             let expected: Vec<_> = expected.map(|(k, v)| (k.clone(), v.clone())).collect();
-            assert_eq!(shown.collect::<Vec<_>>(), expected, "{address}");
+            assert_eq!(actual.collect::<Vec<_>>(), expected, "{address}");
         }
         let owners = self.tokens.keys().map(|(owner, _)| owner);
-        let expected: BTreeSet<_> = owners.chain(&self.guarded).cloned().collect();
-        let shown = view.token_rules(None, 1_000).unwrap();
-        let shown: BTreeSet<_> = shown.into_iter().map(|rule| rule.address).collect();
-        assert_eq!(shown, expected);
+        let expected: BTreeSet<_> = owners.chain(&self.token_required).cloned().collect();
+        let actual = view.token_rules(None, 1_000).unwrap();
+        let actual: BTreeSet<_> = actual.into_iter().map(|rule| rule.address).collect();
+        assert_eq!(actual, expected);
     }
 
     fn compare_payouts(&self, view: &LedgerView<'_>) {
@@ -1076,22 +1086,22 @@ impl Model {
         let open = view.open_payout().unwrap();
         assert_eq!(open.map(|payout| payout.id), self.open().map(|open| open as u64 + 1));
         for (payout, id) in self.payouts.iter().zip(1..) {
-            let shown = view.payout(id).unwrap().unwrap();
-            assert_eq!(shown.variants.len(), payout.variants.len());
+            let actual = view.payout(id).unwrap().unwrap();
+            assert_eq!(actual.variants.len(), payout.variants.len());
             match &payout.end {
                 None if payout.variants.is_empty() => {
-                    assert_eq!(shown.status, PayoutStatus::Reserved);
+                    assert_eq!(actual.status, PayoutStatus::Reserved);
                 }
-                None => assert_eq!(shown.status, PayoutStatus::Signed),
-                Some(End::Released) => {
-                    assert!(matches!(shown.status, PayoutStatus::Released { .. }));
+                None => assert_eq!(actual.status, PayoutStatus::Signed),
+                Some(PayoutEnd::Released) => {
+                    assert!(matches!(actual.status, PayoutStatus::Released { .. }));
                 }
-                Some(End::Abandoned { .. }) => {
-                    assert!(matches!(shown.status, PayoutStatus::Abandoned { .. }));
+                Some(PayoutEnd::Abandoned { .. }) => {
+                    assert!(matches!(actual.status, PayoutStatus::Abandoned { .. }));
                 }
-                Some(End::Confirmed(hash)) => {
+                Some(PayoutEnd::Confirmed(hash)) => {
                     assert!(matches!(
-                        shown.status,
+                        actual.status,
                         PayoutStatus::Confirmed { tx_hash, .. } if tx_hash.as_slice() == hash
                     ));
                 }
@@ -1115,8 +1125,8 @@ impl Payout {
     }
 }
 
-impl Sums {
-    fn came_in(&self) -> u64 {
+impl PoolAccounts {
+    fn total_inflow(&self) -> u64 {
         self.income + self.deposits + self.reconciled
     }
 

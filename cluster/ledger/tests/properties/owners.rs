@@ -33,7 +33,7 @@ impl Owners {
             of_miner.filter(|(_, until_ms)| **until_ms > now_ms).map(|(known, _)| known)
         };
         let before = of_miner().find(|known| known.2 == session.2);
-        let is_again = match before {
+        let is_duplicate = match before {
             Some(known) if known.1 != session.1 || self.sessions.get(known) == Some(&0) => None,
             Some(_) => Some(true),
             None => {
@@ -48,7 +48,7 @@ impl Owners {
         if !is_known {
             return None;
         }
-        if !is_again? {
+        if !is_duplicate? {
             if open.expires_at_ms <= now_ms || open.expires_at_ms > now_ms + 3_600_000 {
                 return None;
             }
@@ -59,7 +59,7 @@ impl Owners {
     }
 
     pub fn close(&mut self, close: &CloseOwnerSession, now_ms: u64) -> Option<String> {
-        let session = self.open_one(&close.miner, &close.session_hash, now_ms)?;
+        let session = self.find_open(&close.miner, &close.session_hash, now_ms)?;
         self.sessions.insert(session, 0);
         Some("Done".into())
     }
@@ -69,17 +69,17 @@ impl Owners {
         self.sessions.values_mut().for_each(|until_ms| *until_ms = 0);
     }
 
-    fn open_one(&self, miner: &str, hash: &[u8], now_ms: u64) -> Option<Session> {
-        let is_this = |known: &Session| known.0 == miner && known.1 == hash[0];
+    fn find_open(&self, miner: &str, hash: &[u8], now_ms: u64) -> Option<Session> {
+        let is_match = |known: &Session| known.0 == miner && known.1 == hash[0];
         let mut sessions = self.sessions.iter();
         let (session, _) =
-            sessions.find(|(known, until_ms)| is_this(known) && **until_ms > now_ms)?;
+            sessions.find(|(known, until_ms)| is_match(known) && **until_ms > now_ms)?;
         Some(session.clone())
     }
 
     /// Returns whether `change` names a session that is open at `now_ms`.
     pub fn may_change(&self, change: &ChangeByOwner, now_ms: u64) -> bool {
-        self.open_one(&change.miner, &change.session_hash, now_ms).is_some()
+        self.find_open(&change.miner, &change.session_hash, now_ms).is_some()
     }
 
     pub fn hide(&mut self, change: &ChangeByOwner) {

@@ -35,7 +35,9 @@ impl Rules {
     ) -> Option<String> {
         match body {
             Body::HoldAddress(hold) => self.hold(hold, is_known(&hold.miner)),
-            Body::SetMinerPreferences(own) => self.prefer(own, is_known(&own.miner), settings),
+            Body::SetMinerPreferences(own) => {
+                self.set_preferences(own, is_known(&own.miner), settings)
+            }
             // No scenario generates the remaining commands; they have their own tests.
             _ => None,
         }
@@ -52,7 +54,7 @@ impl Rules {
         Some("Done".into())
     }
 
-    fn prefer(
+    fn set_preferences(
         &mut self,
         command: &SetMinerPreferences,
         is_known: bool,
@@ -69,8 +71,8 @@ impl Rules {
         if !is_known || is_low || !is_offered {
             return None;
         }
-        let wanted = (threshold, command.scheme());
-        self.preferences.insert(command.miner.clone(), wanted);
+        let preference = (threshold, command.scheme());
+        self.preferences.insert(command.miner.clone(), preference);
         Some("Done".into())
     }
 
@@ -94,7 +96,7 @@ impl Rules {
                 scheme: command.scheme.unwrap_or(scheme.into()),
                 reason: "by the owner".into(),
             };
-            self.prefer(&preferences, is_known, settings)?;
+            self.set_preferences(&preferences, is_known, settings)?;
         }
         self.owners.hide(command);
         Some("Done".into())
@@ -120,7 +122,7 @@ impl Rules {
 
     /// Returns whether a reservation satisfies the daily limit, the fee rules and the holds. Miner
     /// balances are not checked.
-    pub fn allow(
+    pub fn allows_reservation(
         &self,
         command: &ReservePayout,
         settings: &Settings,
@@ -129,7 +131,7 @@ impl Rules {
     ) -> bool {
         let debits: u128 = command.payees.iter().map(|p| u128::from(p.debit_atomic)).sum();
         let limit = u128::from(settings.payout_daily_limit_atomic);
-        let is_within = limit == 0 || u128::from(self.taken(now_ms)) + debits <= limit;
+        let is_within = limit == 0 || u128::from(self.debited_today(now_ms)) + debits <= limit;
         let fits = match settings.network_fee_payer() {
             NetworkFeePayer::Miners => command.pool_fee_budget_atomic == 0,
             NetworkFeePayer::Pool => {
@@ -145,15 +147,15 @@ impl Rules {
         payees.iter().any(|payee| self.held.contains(&payee.address))
     }
 
-    pub fn take(&mut self, now_ms: u64, debits: u64) {
+    pub fn record_debits(&mut self, now_ms: u64, debits: u64) {
         *self.days.entry(now_ms / DAY_MS).or_default() += debits;
     }
 
-    pub fn give_back(&mut self, reserved_at_ms: u64, debits: u64) {
+    pub fn release(&mut self, reserved_at_ms: u64, debits: u64) {
         *self.days.entry(reserved_at_ms / DAY_MS).or_default() -= debits;
     }
 
-    fn taken(&self, now_ms: u64) -> u64 {
+    fn debited_today(&self, now_ms: u64) -> u64 {
         self.days.get(&(now_ms / DAY_MS)).copied().unwrap_or(0)
     }
 
@@ -169,12 +171,12 @@ impl Rules {
         let held: BTreeSet<_> = held.into_iter().map(|hold| hold.miner).collect();
         assert_eq!(held, self.held);
         for (address, (threshold, scheme)) in &self.preferences {
-            let terms = view.terms(address).unwrap();
+            let terms = view.miner_settings(address).unwrap();
             assert_eq!((terms.own_threshold_atomic, terms.own_scheme), (*threshold, *scheme));
         }
         self.owners.compare(view);
-        let taken = view.payouts_taken_on_day_of(now_ms).unwrap();
-        assert_eq!(taken, self.taken(now_ms));
+        let debited_today = view.payout_debits_on_day(now_ms).unwrap();
+        assert_eq!(debited_today, self.debited_today(now_ms));
     }
 }
 

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use raftpool_ledger::command::{SaleResult as Told, SaleState as State};
 use raftpool_ledger::verify;
 
-use crate::users::books::*;
+use crate::users::fixture::*;
 use crate::users::sales::credit;
 
 const MINERS: [&str; 2] = ["x", "y"];
@@ -28,7 +28,7 @@ enum Step {
 
 fn step() -> impl Strategy<Value = Step> {
     let back = || prop_oneof![4 => Just(0_usize), 1 => 0_usize..4];
-    let told = (1..8_i32).prop_map(|it| Told::try_from(it).unwrap());
+    let result = (1..8_i32).prop_map(|it| Told::try_from(it).unwrap());
     let state = (4..7_i32).prop_map(|it| State::try_from(it).unwrap());
     prop_oneof![
         4 => (0_usize..2, 1_u64..30_000).prop_map(|(miner, worth)| Step::Credit(miner, worth)),
@@ -39,7 +39,7 @@ fn step() -> impl Strategy<Value = Step> {
         5 => (0_usize..2).prop_map(Step::Reserve),
         2 => back().prop_map(Step::Approve),
         6 => back().prop_map(Step::Attempt),
-        6 => (back(), told).prop_map(|(back, told)| Step::Note(back, told)),
+        6 => (back(), result).prop_map(|(back, result)| Step::Note(back, result)),
         2 => (back(), state).prop_map(|(back, state)| Step::Resolve(back, state)),
         2 => back().prop_map(Step::Settle),
     ]
@@ -74,7 +74,7 @@ impl Sale {
     }
 }
 
-fn is_back(state: State) -> bool {
+fn is_returned(state: State) -> bool {
     state == State::Returned
 }
 
@@ -93,14 +93,14 @@ struct Model {
 
 impl Model {
     fn net(&self, miner: usize) -> i128 {
-        let own = self.sales.iter().filter(|it| it.miner == miner && !is_back(it.state));
+        let own = self.sales.iter().filter(|it| it.miner == miner && !is_returned(it.state));
         i128::from(self.sellers[miner].credited) - own.map(|it| i128::from(it.amount)).sum::<i128>()
     }
 
     fn reserve(&mut self, miner: usize) -> bool {
         let (seller, now_ms) = (&self.sellers[miner], self.now_ms);
         let is_open =
-            |it: &Sale| it.miner == miner && it.state != State::Paid && !is_back(it.state);
+            |it: &Sale| it.miner == miner && it.state != State::Paid && !is_returned(it.state);
         let today = self.sales.iter().filter(|it| it.reserved_ms / DAY_MS == now_ms / DAY_MS);
         let left = 50_000 - today.map(|it| it.gross).sum::<u64>();
         let rate = u128::from(self.price.0) * 98 / 100;
@@ -131,15 +131,15 @@ impl Model {
         is_possible
     }
 
-    fn approve(&mut self, place: usize) -> bool {
-        let sale = &mut self.sales[place];
+    fn approve(&mut self, position: usize) -> bool {
+        let sale = &mut self.sales[position];
         sale.is_approved |=
             sale.state == State::Reserved && self.now_ms < sale.reserved_ms + DAY_MS;
         sale.is_approved && sale.gross > 10_000
     }
 
-    fn attempt(&mut self, place: usize) -> bool {
-        let (sale, now_ms) = (&mut self.sales[place], self.now_ms);
+    fn attempt(&mut self, position: usize) -> bool {
+        let (sale, now_ms) = (&mut self.sales[position], self.now_ms);
         let has_destination = self.sellers[sale.miner].returns < 2;
         let is_allowed = !self.is_paused
             && match sale.state {
@@ -156,10 +156,10 @@ impl Model {
         is_allowed
     }
 
-    fn note(&mut self, place: usize, told: Told) -> bool {
-        let Sale { state, attempts, .. } = self.sales[place];
+    fn note(&mut self, position: usize, result: Told) -> bool {
+        let Sale { state, attempts, .. } = self.sales[position];
         let is_underway = matches!(state, State::Sending | State::Sent);
-        let to = match told {
+        let to = match result {
             Told::Cancelled if matches!(state, State::Reserved | State::Returned) => {
                 State::Returned
             }
@@ -168,37 +168,37 @@ impl Model {
             Told::Declined if matches!(state, State::Returned | State::Unknown) => state,
             Told::Sent if is_underway => State::Sent,
             Told::Paid if is_underway || state == State::Paid => State::Paid,
-            Told::Failed | Told::Reversed if is_back(state) => state,
+            Told::Failed | Told::Reversed if is_returned(state) => state,
             Told::Failed if is_underway => State::Returned,
             Told::Failed | Told::Reversed if is_underway || state == State::Paid => {
-                self.sales[place].is_refunded = true;
+                self.sales[position].is_refunded = true;
                 State::Paid
             }
             Told::Unknown if is_underway || state == State::Unknown => State::Unknown,
             _ => return false,
         };
-        self.enter(place, to, told == Told::Failed);
+        self.transition(position, to, result == Told::Failed);
         true
     }
 
-    fn resolve(&mut self, place: usize, to: State) -> bool {
-        let Sale { state, attempts, .. } = self.sales[place];
+    fn resolve(&mut self, position: usize, to: State) -> bool {
+        let Sale { state, attempts, .. } = self.sales[position];
         let is_allowed = match to {
             State::Unknown => matches!(state, State::Sending | State::Sent),
-            State::Paid => state == State::Unknown || is_back(state) && attempts > 0,
+            State::Paid => state == State::Unknown || is_returned(state) && attempts > 0,
             _ if state == State::Paid => {
-                !self.sales[place].is_settled && self.sales[place].amount <= self.bought
+                !self.sales[position].is_settled && self.sales[position].amount <= self.bought
             }
             _ => matches!(state, State::Reserved | State::Unknown),
         };
         if is_allowed {
-            self.enter(place, to, false);
+            self.transition(position, to, false);
         }
         is_allowed
     }
 
-    fn settle(&mut self, place: usize) -> bool {
-        let sale = &mut self.sales[place];
+    fn settle(&mut self, position: usize) -> bool {
+        let sale = &mut self.sales[position];
         let value = u128::from(sale.net()) * self.scale / u128::from(self.price.0);
         let amount = sale.amount.min(value as u64);
         let is_possible = sale.is_refunded && self.now_ms < self.price.1 && amount <= self.bought;
@@ -210,14 +210,14 @@ impl Model {
         sale.is_settled
     }
 
-    fn enter(&mut self, place: usize, to: State, is_at_fault: bool) {
-        let sale = &mut self.sales[place];
+    fn transition(&mut self, position: usize, to: State, is_at_fault: bool) {
+        let sale = &mut self.sales[position];
         let (from, seller) =
             (std::mem::replace(&mut sale.state, to), &mut self.sellers[sale.miner]);
         if from != to && to == State::Paid {
             self.bought += sale.amount;
             (seller.has_been_paid, seller.next_ms) = (true, 0);
-        } else if from != to && is_back(to) {
+        } else if from != to && is_returned(to) {
             seller.next_ms = self.now_ms + DAY_MS;
             seller.returns += u32::from(is_at_fault);
             if from == State::Paid {
@@ -250,49 +250,49 @@ impl Model {
                 (reserve_sale(count as u64 + 1, MINERS[miner]), self.reserve(miner))
             }
             Step::Approve(back) => {
-                let (place, id) = find(back)?;
-                (approve_sale(id), self.approve(place))
+                let (position, id) = find(back)?;
+                (approve_sale(id), self.approve(position))
             }
             Step::Attempt(back) => {
-                let (place, id) = find(back)?;
-                (attempt_sale(id, self.sales[place].attempts + 1), self.attempt(place))
+                let (position, id) = find(back)?;
+                (attempt_sale(id, self.sales[position].attempts + 1), self.attempt(position))
             }
-            Step::Note(back, told) => {
-                let (place, id) = find(back)?;
-                (note_sale(id, told), self.note(place, told))
+            Step::Note(back, result) => {
+                let (position, id) = find(back)?;
+                (note_sale(id, result), self.note(position, result))
             }
             Step::Resolve(back, to) => {
-                let (place, id) = find(back)?;
-                (resolve_sale(id, self.sales[place].state, to), self.resolve(place, to))
+                let (position, id) = find(back)?;
+                (resolve_sale(id, self.sales[position].state, to), self.resolve(position, to))
             }
             Step::Settle(back) => {
-                let (place, id) = find(back)?;
-                let net = self.sales[place].net();
-                (settle_refund(id, net, Account::Bought), self.settle(place))
+                let (position, id) = find(back)?;
+                let net = self.sales[position].net();
+                (settle_refund(id, net, Account::Bought), self.settle(position))
             }
         })
     }
 
-    fn compare(&self, books: &Books) {
-        assert_eq!(verify(&books.state).unwrap(), []);
-        books.view().in_coin(books.coin, |view| {
+    fn compare(&self, ledger: &TestLedger) {
+        assert_eq!(verify(&ledger.state).unwrap(), []);
+        ledger.view().in_coin(ledger.coin, |view| {
             assert_eq!(view.next_sale_id().unwrap(), self.sales.len() as u64 + 1);
             for (sale, id) in self.sales.iter().zip(1..) {
-                let kept = view.sale(id).unwrap().unwrap();
+                let stored = view.sale(id).unwrap().unwrap();
                 let fee = 25 + sale.gross / 100;
                 assert_eq!(
-                    (kept.state(), kept.amount_atomic, kept.fee_minor, kept.net_minor),
+                    (stored.state(), stored.amount_atomic, stored.fee_minor, stored.net_minor),
                     (sale.state, sale.amount, fee, sale.gross - fee)
                 );
-                assert!(kept.key.len() <= 62, "{}", kept.key);
+                assert!(stored.key.len() <= 62, "{}", stored.key);
             }
-            for (place, address) in MINERS.into_iter().enumerate() {
+            for (position, address) in MINERS.into_iter().enumerate() {
                 let miner = view.miner(address).unwrap().unwrap();
                 let net = i128::from(miner.balance_atomic) - i128::from(miner.debt_atomic);
-                assert_eq!(net, self.net(place));
+                assert_eq!(net, self.net(position));
                 assert_eq!(
                     view.is_paid_in_fiat(address).unwrap(),
-                    self.sellers[place].returns < 2
+                    self.sellers[position].returns < 2
                         && view.time_ms().unwrap() < self.price.1 + DAY_MS
                 );
             }
@@ -303,8 +303,8 @@ impl Model {
     }
 }
 
-fn start(has_12_decimals: bool, currency: &str) -> Books {
-    let mut books = Books::new();
+fn start(has_12_decimals: bool, currency: &str) -> TestLedger {
+    let mut ledger = TestLedger::new();
     let terms = GatewaySettings {
         currency: currency.into(),
         daily_limit_minor: 50_000,
@@ -312,43 +312,43 @@ fn start(has_12_decimals: bool, currency: &str) -> Books {
     };
     let settings = Settings { gateway: Some(terms.into()), ..sample_coin_settings() };
     if has_12_decimals {
-        books.done(add_coin(sample_coin(), settings));
-        books.coin = SAMPLE_COIN;
+        ledger.apply_ok(add_coin(sample_coin(), settings));
+        ledger.coin = SAMPLE_COIN;
     } else {
-        books.done(change_settings(settings));
+        ledger.apply_ok(change_settings(settings));
     }
     for miner in MINERS {
-        books.work(miner, &["w"]);
-        books.own("s", miner);
-        books.done(sample_destination("s", miner, Provider::Paypal, 1));
-        books.done(sign_destination(miner, 1));
-        books.done(confirm_destination(miner, 1));
+        ledger.work(miner, &["w"]);
+        ledger.own("s", miner);
+        ledger.apply_ok(sample_destination("s", miner, Provider::Paypal, 1));
+        ledger.apply_ok(sign_destination(miner, 1));
+        ledger.apply_ok(confirm_destination(miner, 1));
     }
-    books
+    ledger
 }
 
 fn run(has_12_decimals: bool, is_yen: bool, steps: &[Step]) {
     let (currency, nano_per_minor) =
         if is_yen { ("JPY", 1_000_000_000) } else { ("USD", 10_000_000) };
-    let mut books = start(has_12_decimals, currency);
+    let mut ledger = start(has_12_decimals, currency);
     let mut model = Model {
         scale: 10_u128.pow(if has_12_decimals { 12 } else { 8 }) * nano_per_minor,
-        now_ms: books.now_ms,
+        now_ms: ledger.now_ms,
         ..Model::default()
     };
     for step in [Step::Price(3_333_333_337)].iter().chain(steps) {
         if let Step::Pass(hours) = *step {
             model.now_ms += hours * HOUR_MS;
-            books.now_ms = model.now_ms;
+            ledger.now_ms = model.now_ms;
         } else if let Step::Price(price_nano) = *step {
             model.price = (price_nano, model.now_ms + 30 * DAY_MS);
-            books.done(sample_price(currency, price_nano, model.now_ms));
+            ledger.apply_ok(sample_price(currency, price_nano, model.now_ms));
         } else if let Some((body, succeeds)) = model.apply(step) {
             let times = if matches!(body, Body::MoveFunds(_)) { 1 } else { 2 };
             for _ in 0..times {
-                let outcome = books.run(body.clone());
+                let outcome = ledger.run(body.clone());
                 assert_eq!(outcome == Outcome::Done, succeeds, "{body:?}: {outcome:?}");
-                model.compare(&books);
+                model.compare(&ledger);
             }
         }
     }

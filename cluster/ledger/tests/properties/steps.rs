@@ -9,7 +9,7 @@ use raftpool_ledger::command::{
     ReleasePayout, ReopenBlock, RequireToken, ReservePayout, RevokeToken, Settings, SettleBlock,
     Share, SignPayout,
 };
-use raftpool_ledger::settings::is_fee_borne_by_pool;
+use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::testing::{
     change_settings, credit_shares, distribute_block, move_funds, record_block, sample_settings,
     sample_share, settle_block,
@@ -35,7 +35,7 @@ pub enum Step {
 /// it invalid.
 #[derive(Debug, Clone)]
 pub struct PayoutStep {
-    verb: Verb,
+    action: PayoutAction,
     id_skew: u64,
     term_skew: u64,
     tx: u8,
@@ -43,7 +43,7 @@ pub struct PayoutStep {
 }
 
 #[derive(Debug, Clone)]
-enum Verb {
+enum PayoutAction {
     Reserve { payees: Vec<(String, u64, u64)>, nonce_skew: u64, pool_fee_budget_atomic: u64 },
     Sign,
     Confirm,
@@ -64,9 +64,9 @@ impl PayoutStep {
         // Hashes usually differ between payouts.
         let tx_hash = vec![self.tx + 4 * payout_id as u8; 32];
         let settings = view.settings().unwrap().unwrap();
-        let is_borne_by_pool = is_fee_borne_by_pool(&settings);
-        match &self.verb {
-            Verb::Reserve { payees, nonce_skew, pool_fee_budget_atomic } => {
+        let is_borne_by_pool = pool_pays_network_fee(&settings);
+        match &self.action {
+            PayoutAction::Reserve { payees, nonce_skew, pool_fee_budget_atomic } => {
                 Body::ReservePayout(ReservePayout {
                     pool_fee_budget_atomic: match is_borne_by_pool {
                         true => *pool_fee_budget_atomic,
@@ -82,7 +82,7 @@ impl PayoutStep {
                     ..ReservePayout::default()
                 })
             }
-            Verb::Sign => Body::SignPayout(SignPayout {
+            PayoutAction::Sign => Body::SignPayout(SignPayout {
                 payout_id,
                 tx_hash,
                 tx: vec![self.tx],
@@ -91,27 +91,29 @@ impl PayoutStep {
                 term,
                 coin_data: Vec::new(),
             }),
-            Verb::Confirm => Body::ConfirmPayout(ConfirmPayout {
+            PayoutAction::Confirm => Body::ConfirmPayout(ConfirmPayout {
                 payout_id,
                 tx_hash,
                 block_hash: vec![7; 32],
                 topoheight: 1,
             }),
-            Verb::Approve => {
+            PayoutAction::Approve => {
                 Body::ApprovePayout(ApprovePayout { payout_id, reason: "test".into() })
             }
-            Verb::Reject => Body::RejectPayout(RejectPayout { payout_id, reason: "test".into() }),
-            Verb::Reconcile { .. } => self.reconcile(view, tx_hash),
+            PayoutAction::Reject => {
+                Body::RejectPayout(RejectPayout { payout_id, reason: "test".into() })
+            }
+            PayoutAction::Reconcile { .. } => self.reconcile(view, tx_hash),
             // Abandoning requires paused payouts, so pause them first.
-            Verb::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
+            PayoutAction::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
                 pause(true)
             }
-            Verb::Abandon => Body::AbandonPayout(AbandonPayout {
+            PayoutAction::Abandon => Body::AbandonPayout(AbandonPayout {
                 payout_id,
                 reason: "test".into(),
                 keeps_nonce: self.tx == 1,
             }),
-            Verb::Release => Body::ReleasePayout(ReleasePayout {
+            PayoutAction::Release => Body::ReleasePayout(ReleasePayout {
                 is_manual: false,
                 payout_id,
                 reason: "test".into(),
@@ -121,7 +123,7 @@ impl PayoutStep {
     }
 
     fn reconcile(&self, view: &LedgerView<'_>, tx_hash: Vec<u8>) -> Body {
-        let Verb::Reconcile { payees, nonce_skew, stable_height } = &self.verb else {
+        let PayoutAction::Reconcile { payees, nonce_skew, stable_height } = &self.action else {
             unreachable!("only for reconciliations");
         };
         // Reconciling requires paused payouts, so pause them first.
@@ -220,7 +222,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => prop::bool::weighted(0.25).prop_map(|paused| Step::Command(pause(paused))),
         1 => settings().prop_map(Step::Command),
         2 => funds().prop_map(Step::Command),
-        2 => (0_u64..6, 0_u64..3).prop_map(|(place, fees)| Step::Command(sample(place, fees))),
+        2 => (0_u64..6, 0_u64..3).prop_map(|(position, fees)| Step::Command(sample(position, fees))),
         2 => (0_u8..8).prop_map(|name| Step::Command(distribute_block([name; 32]))),
         3 => token().prop_map(Step::Command),
         2 => rules::commands().prop_map(Step::Command),
@@ -324,25 +326,25 @@ fn reopen(name: u8) -> Body {
 
 fn payout_step() -> impl Strategy<Value = PayoutStep> {
     let payee = (miner(), prop_oneof![8 => 1_u64..60, 1 => 0_u64..120], 0_u64..60);
-    let verb = prop_oneof![
+    let action = prop_oneof![
         5 => (prop::collection::vec(payee, 0..4), prop_oneof![6 => 1_u64..3, 1 => Just(0)], 0_u64..60)
-            .prop_map(|(payees, nonce_skew, pool_fee_budget_atomic)| Verb::Reserve {
+            .prop_map(|(payees, nonce_skew, pool_fee_budget_atomic)| PayoutAction::Reserve {
                 payees,
                 nonce_skew,
                 pool_fee_budget_atomic,
             }),
-        4 => Just(Verb::Sign),
-        3 => Just(Verb::Confirm),
-        1 => Just(Verb::Release),
-        4 => Just(Verb::Approve),
-        1 => Just(Verb::Reject),
-        3 => Just(Verb::Abandon),
+        4 => Just(PayoutAction::Sign),
+        3 => Just(PayoutAction::Confirm),
+        1 => Just(PayoutAction::Release),
+        4 => Just(PayoutAction::Approve),
+        1 => Just(PayoutAction::Reject),
+        3 => Just(PayoutAction::Abandon),
         1 => (
             prop::collection::vec((miner(), prop_oneof![9 => 1_u64..40_000, 1 => Just(0)]), 0..4),
             prop_oneof![6 => Just(1_u64), 1 => Just(0), 1 => Just(2)],
             prop_oneof![3 => Just(0_u64), 1 => 0_u64..50],
         )
-            .prop_map(|(payees, nonce_skew, stable_height)| Verb::Reconcile {
+            .prop_map(|(payees, nonce_skew, stable_height)| PayoutAction::Reconcile {
                 payees,
                 nonce_skew,
                 stable_height,
@@ -350,9 +352,9 @@ fn payout_step() -> impl Strategy<Value = PayoutStep> {
     ];
     let id_skew = prop_oneof![12 => Just(0_u64), 1 => Just(1)];
     let term_skew = prop_oneof![12 => Just(0_u64), 1 => Just(1)];
-    (verb, id_skew, term_skew, 0_u8..3, 0_u64..50).prop_map(
-        |(verb, id_skew, term_skew, tx, fee_atomic)| PayoutStep {
-            verb,
+    (action, id_skew, term_skew, 0_u8..3, 0_u64..50).prop_map(
+        |(action, id_skew, term_skew, tx, fee_atomic)| PayoutStep {
+            action,
             id_skew,
             term_skew,
             tx,
@@ -362,10 +364,10 @@ fn payout_step() -> impl Strategy<Value = PayoutStep> {
 }
 
 fn token() -> impl Strategy<Value = Body> {
-    let make = (0_u8..3, 0_u8..2, 0_usize..3).prop_map(|(name, twist, end)| {
+    let creation = (0_u8..3, 0_u8..2, 0_usize..3).prop_map(|(name, last_byte, end)| {
         let mut token_hash = vec![name; 32];
         // Two hashes can share an ID, and must never be mistaken for each other.
-        token_hash[31] = twist;
+        token_hash[31] = last_byte;
         MakeToken {
             token_hash,
             // Ledger time starts at 1,000.
@@ -377,7 +379,7 @@ fn token() -> impl Strategy<Value = Body> {
     // Use fewer addresses than elsewhere, so that revoked tokens usually exist.
     let miner = || prop_oneof![3 => Just("a".to_owned()), 1 => Just("ab".to_owned())];
     prop_oneof![
-        4 => (miner(), make).prop_map(|(miner, make)| Body::MakeToken(MakeToken { miner, ..make })),
+        4 => (miner(), creation).prop_map(|(miner, creation)| Body::MakeToken(MakeToken { miner, ..creation })),
         2 => (miner(), 0_u8..3).prop_map(|(miner, name)| Body::RevokeToken(RevokeToken {
             miner,
             token_id: vec![name; 8],
@@ -410,8 +412,8 @@ fn begin_anew(version: u32) -> Body {
     Body::BeginAnew(BeginAnew { version, reason: "test".into() })
 }
 
-fn sample(place: u64, fees: u64) -> Body {
-    let (first_topoheight, fees_atomic) = (100 + 10 * place, 1_000 * place + 37_777 * fees);
+fn sample(position: u64, fees: u64) -> Body {
+    let (first_topoheight, fees_atomic) = (100 + 10 * position, 1_000 * position + 37_777 * fees);
     Body::PublishNetworkSample(PublishNetworkSample {
         first_topoheight,
         last_topoheight: first_topoheight + 9,
@@ -423,7 +425,7 @@ fn sample(place: u64, fees: u64) -> Body {
     })
 }
 
-const INNER: &[Account] = &[
+const INTERNAL_ACCOUNTS: &[Account] = &[
     Account::Reserve,
     Account::FeesPplns,
     Account::FeesSolo,
@@ -434,11 +436,12 @@ const INNER: &[Account] = &[
 ];
 
 fn funds() -> impl Strategy<Value = Body> {
-    let from = prop_oneof![1 => Just(Account::Deposits), 2 => prop::sample::select(INNER)];
+    let from =
+        prop_oneof![1 => Just(Account::Deposits), 2 => prop::sample::select(INTERNAL_ACCOUNTS)];
     let to = prop_oneof![
         2 => Just(Account::Mature),
         2 => Just(Account::Reserve),
-        3 => prop::sample::select(INNER),
+        3 => prop::sample::select(INTERNAL_ACCOUNTS),
     ];
     let amount = prop_oneof![1 => Just(0_u64), 8 => 1_u64..2_000, 2 => 1_u64..300_000];
     // Credit only miners who have submitted work, because the model does not create others.

@@ -3,11 +3,11 @@
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ImportBalances, OpeningBalance};
 
-use super::{Result, Words, number};
+use super::{Result, ScriptArgs, number};
 
-pub(super) fn command(words: &Words<'_>) -> Result<Body> {
-    let balances = words.names.iter().map(|word| {
-        let mut parts = word.split(':');
+pub(super) fn command(args: &ScriptArgs<'_>) -> Result<Body> {
+    let balances = args.names.iter().map(|arg| {
+        let mut parts = arg.split(':');
         Ok(OpeningBalance {
             miner: parts.next().unwrap_or_default().into(),
             amount_atomic: parts.next().map_or(Ok(0), number)?,
@@ -17,6 +17,6 @@ pub(super) fn command(words: &Words<'_>) -> Result<Body> {
     Ok(Body::ImportBalances(ImportBalances {
         balances: balances.collect::<Result<_>>()?,
         reason: "switch".into(),
-        is_undo: words.number("undo", 0)? > 0,
+        is_undo: args.number("undo", 0)? > 0,
     }))
 }

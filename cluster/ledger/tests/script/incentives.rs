@@ -13,20 +13,20 @@ use raftpool_ledger::command::{
 use raftpool_ledger::testing::{as_user, follow_address, log_in, register_user};
 use raftpool_ledger::view::LedgerView;
 
-use super::{Result, Words, World, hash, number};
+use super::{Interpreter, Result, ScriptArgs, hash, number};
 
-impl World {
+impl Interpreter {
     /// Parses an incentive command:
     ///
     /// - `credit` performs one step of the daily run.
     /// - `own a account=1` makes the account the owner of `a`.
     /// - `referrer a account=1` directs the account's commissions to `a`.
     /// - `bind a account=1` records that the account referred `a`.
-    pub(super) fn incentive_command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
+    pub(super) fn incentive_command(&mut self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
         if verb == "credit" {
             return Ok(Body::CreditMiners(CreditMiners {}));
         }
-        let (miner, user) = (words.name(0)?.to_owned(), words.number("account", 1)?);
+        let (miner, user) = (args.name(0)?.to_owned(), args.number("account", 1)?);
         let (code, session) = (format!("account{user}"), self.entry.index.to_string());
         let printed = self.output.len();
         for body in [
@@ -64,23 +64,23 @@ impl World {
 /// Parses the incentive fields of a `settings` line: `tiers=hashrate:days:rebate,…`, `referral=`,
 /// and `bonus=week` or `month` with `mark=`, `days=` and `pot=` (the bonus pool's part of the
 /// fees).
-pub(super) fn rules(words: &Words<'_>) -> Result<Option<Box<Incentives>>> {
-    let tiers = words.text("tiers", "").split_terminator(',').map(tier);
+pub(super) fn rules(args: &ScriptArgs<'_>) -> Result<Option<Box<Incentives>>> {
+    let tiers = args.text("tiers", "").split_terminator(',').map(tier);
     let mut rules = Incentives {
         tiers: tiers.collect::<Result<_>>()?,
-        referral_bps: words.number("referral", 0)? as u32,
+        referral_bps: args.number("referral", 0)? as u32,
         ..Incentives::default()
     };
-    if let Some(period) = words.fields.get("bonus") {
+    if let Some(period) = args.fields.get("bonus") {
         rules.bonus = Some(BonusRules {
             period: match *period {
                 "week" => BonusPeriod::Week.into(),
                 "month" => BonusPeriod::Month.into(),
                 _ => return Err("want week or month".into()),
             },
-            mark_bps: words.number("mark", 0)? as u32,
-            days_min: words.number("days", 0)? as u32,
-            fee_part_bps: words.number("pot", 0)? as u32,
+            mark_bps: args.number("mark", 0)? as u32,
+            days_min: args.number("days", 0)? as u32,
+            fee_part_bps: args.number("pot", 0)? as u32,
             pot_min_atomic: 0,
         });
     }
@@ -123,10 +123,11 @@ pub(super) fn bonuses(view: &LedgerView<'_>) -> String {
     let mut text = String::new();
     for bonus in view.bonuses(None, 100).unwrap() {
         let (first, last) = (bonus.period.first_day, bonus.period.last_day);
-        let (pot, mark, work) = (bonus.pot_atomic, bonus.mark_work, bonus.shared_work);
+        let (bonus_pool, mark, work) =
+            (bonus.bonus_pool_atomic, bonus.mark_work, bonus.shared_work);
         writeln!(
             text,
-            "days {first} to {last}: pot {pot}, mark {mark}, work of all who share {work}"
+            "days {first} to {last}: pot {bonus_pool}, mark {mark}, work of all who share {work}"
         )
         .unwrap();
         for part in view.bonus_parts(last, None, 100).unwrap() {

@@ -7,23 +7,23 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PayFeeRecipients, WithdrawFees};
 use raftpool_ledger::view::LedgerView;
 
-use super::{Result, Words, number};
+use super::{Result, ScriptArgs, number};
 
-pub(super) fn command(verb: &str, words: &Words<'_>) -> Result<Body> {
+pub(super) fn command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
     Ok(match verb {
         "withdraw" => Body::WithdrawFees(WithdrawFees {
-            miner: words.name(0)?.into(),
-            amount_atomic: words.number("amount", 0)?,
-            number: words.number("number", 1)?,
+            miner: args.name(0)?.into(),
+            amount_atomic: args.number("amount", 0)?,
+            number: args.number("number", 1)?,
             reason: "profit".into(),
         }),
         _ => Body::PayFeeRecipients(PayFeeRecipients {}),
     })
 }
 
-pub(super) fn recipients(words: &Words<'_>) -> Result<BTreeMap<String, u32>> {
+pub(super) fn recipients(args: &ScriptArgs<'_>) -> Result<BTreeMap<String, u32>> {
     let mut recipients = BTreeMap::new();
-    for pair in words.text("recipients", "").split_terminator(',') {
+    for pair in args.text("recipients", "").split_terminator(',') {
         let (address, share) = pair.split_once(':').ok_or("expected address:bps")?;
         recipients.insert(address.to_owned(), number(share)? as u32);
     }

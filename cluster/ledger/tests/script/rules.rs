@@ -6,53 +6,53 @@ use raftpool_ledger::command::{
     ReconcilePayouts, RejectPayout, SetMinerPreferences, Settings,
 };
 
-use super::{Result, Words, number};
+use super::{Result, ScriptArgs, number};
 
 /// Parses a command, or returns `None` if `verb` does not belong to this module.
-pub(super) fn command(verb: &str, words: &Words<'_>) -> Option<Result<Body>> {
+pub(super) fn command(verb: &str, args: &ScriptArgs<'_>) -> Option<Result<Body>> {
     let is_known =
         ["approve", "reject", "abandon", "reconcile", "hold", "unhold", "prefer"].contains(&verb);
-    is_known.then(|| build(verb, words))
+    is_known.then(|| build(verb, args))
 }
 
-fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
-    let payout_id = words.number("id", 1)?;
-    let reason = words.text("reason", "looked-at").to_owned();
+fn build(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let payout_id = args.number("id", 1)?;
+    let reason = args.text("reason", "looked-at").to_owned();
     Ok(match verb {
         "approve" => Body::ApprovePayout(ApprovePayout { payout_id, reason }),
         "reject" => Body::RejectPayout(RejectPayout { payout_id, reason }),
         "abandon" => Body::AbandonPayout(AbandonPayout {
             payout_id,
             reason,
-            keeps_nonce: words.number("keeps", 0)? > 0,
+            keeps_nonce: args.number("keeps", 0)? > 0,
         }),
         // Takes a transaction name and payees, or no positional arguments if there is no spend to
         // record.
         "reconcile" => Body::ReconcilePayouts(ReconcilePayouts {
-            spend: match words.name(0) {
+            spend: match args.name(0) {
                 Ok(tx) => Some(ExecutedSpend {
-                    nonce: words.number("nonce", 0)?,
+                    nonce: args.number("nonce", 0)?,
                     tx_hash: super::hash(tx),
-                    fee_atomic: words.number("fee", 0)?,
+                    fee_atomic: args.number("fee", 0)?,
                     block_hash: super::hash("executor"),
-                    topoheight: words.number("topoheight", 1)?,
-                    payees: paid_to(words)?,
+                    topoheight: args.number("topoheight", 1)?,
+                    payees: paid_to(args)?,
                     ..ExecutedSpend::default()
                 }),
                 Err(_) => None,
             },
-            is_complete: words.number("complete", 0)? > 0,
-            stable_height: words.number("stable", 0)?,
+            is_complete: args.number("complete", 0)? > 0,
+            stable_height: args.number("stable", 0)?,
             reason,
         }),
         "prefer" => Body::SetMinerPreferences(SetMinerPreferences {
-            miner: words.name(0)?.into(),
-            payout_threshold_atomic: words.number("threshold", 0)?,
-            scheme: words.scheme()?,
+            miner: args.name(0)?.into(),
+            payout_threshold_atomic: args.number("threshold", 0)?,
+            scheme: args.scheme()?,
             reason,
         }),
         _ => Body::HoldAddress(HoldAddress {
-            miner: words.name(0)?.into(),
+            miner: args.name(0)?.into(),
             is_held: verb == "hold",
             reason,
         }),
@@ -60,20 +60,20 @@ fn build(verb: &str, words: &Words<'_>) -> Result<Body> {
 }
 
 /// Parses a transaction's payees, each written as `address:amount`.
-fn paid_to(words: &Words<'_>) -> Result<Vec<PaidTo>> {
-    let paid = |word: &&str| {
-        let (address, amount) = word.split_once(':').ok_or("want address:amount")?;
+fn paid_to(args: &ScriptArgs<'_>) -> Result<Vec<PaidTo>> {
+    let paid = |arg: &&str| {
+        let (address, amount) = arg.split_once(':').ok_or("want address:amount")?;
         Ok(PaidTo { address: address.into(), amount_atomic: number(amount)? })
     };
-    words.names.iter().skip(1).map(paid).collect()
+    args.names.iter().skip(1).map(paid).collect()
 }
 
 /// Applies the payout fields of a `settings` line.
-pub(super) fn set(settings: &mut Settings, words: &Words<'_>) -> Result<()> {
-    settings.payout_daily_limit_atomic = words.number("daily", 0)?;
-    let above = words.fields.get("approval");
+pub(super) fn set(settings: &mut Settings, args: &ScriptArgs<'_>) -> Result<()> {
+    settings.payout_daily_limit_atomic = args.number("daily", 0)?;
+    let above = args.fields.get("approval");
     settings.payout_approval_above_atomic = above.map(|text| number(text)).transpose()?;
-    let payer = match words.text("payer", "miners") {
+    let payer = match args.text("payer", "miners") {
         "pool" => NetworkFeePayer::Pool,
         _ => NetworkFeePayer::Miners,
     };

@@ -9,21 +9,21 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     CredentialKind, GatewaySettings, Provider, SaleResult, SaleState, Settings,
 };
-use raftpool_ledger::sales::{fiat_text, state_name};
+use raftpool_ledger::sales::{format_fiat, state_name};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::view::{LedgerView, account_of_name};
+use raftpool_ledger::view::{LedgerView, account_by_name};
 
-use super::{Result, Words, World, number};
+use super::{Interpreter, Result, ScriptArgs, number};
 
-impl World {
-    pub(super) fn sale_command(&mut self, verb: &str, words: &Words<'_>) -> Result<Body> {
-        let (id, first) = (words.number("id", 1)?, words.name(0)?);
+impl Interpreter {
+    pub(super) fn sale_command(&mut self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+        let (id, first) = (args.number("id", 1)?, args.name(0)?);
         Ok(match verb {
             "gateway" => {
                 let terms = GatewaySettings { currency: first.into(), ..sample_gateway() };
                 change_settings(Settings { gateway: Some(terms.into()), ..sample_settings() })
             }
-            "price" => sample_price(first, number(words.name(1)?)?, self.now_ms),
+            "price" => sample_price(first, number(args.name(1)?)?, self.now_ms),
             "destination" => {
                 let (printed, id) = (self.output.len(), self.entry.index);
                 let session = format!("sale {id}");
@@ -36,7 +36,7 @@ impl World {
                 sign_destination(first, found.ok_or("no destination")?.1.id)
             }
             "settle-refund" => {
-                let source = account_of_name(words.name(1)?).ok_or("no such account")?;
+                let source = account_by_name(args.name(1)?).ok_or("no such account")?;
                 settle_refund(id, number(first)?, source)
             }
             "sell" => reserve_sale(id, first),
@@ -45,7 +45,7 @@ impl World {
                 let name = format!("SALE_RESULT_{}", first.to_uppercase());
                 note_sale(id, SaleResult::from_str_name(&name).ok_or("no such result")?)
             }
-            _ => resolve_sale(id, state(first)?, state(words.name(1)?)?),
+            _ => resolve_sale(id, state(first)?, state(args.name(1)?)?),
         })
     }
 }
@@ -64,8 +64,8 @@ pub(super) fn show(view: &LedgerView<'_>) -> String {
             sale.id,
             state_name(sale.state()),
             sale.amount_atomic,
-            fiat_text(sale.net_minor, &sale.currency),
-            fiat_text(sale.fee_minor, &sale.currency),
+            format_fiat(sale.net_minor, &sale.currency),
+            format_fiat(sale.fee_minor, &sale.currency),
         ));
     }
     let all = view.accounts().unwrap();

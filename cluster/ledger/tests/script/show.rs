@@ -6,16 +6,16 @@ use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{
     BlockStatus, JournalQuery, LedgerView, PayoutStatus, account_name, entry_kind_name, scheme_name,
 };
-use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
+use raftpool_ledger::{BLOCK_SCORE, Outcome};
 
-use super::{Result, Words, World, hash, incentives, number};
+use super::{Interpreter, Result, ScriptArgs, hash, incentives, number};
 
 /// Formats an outcome as one or more lines.
 pub(super) fn outcome(outcome: &Outcome) -> String {
     match outcome {
-        Outcome::SharesCredited { credited, refused } => {
+        Outcome::SharesCredited { credited, rejected } => {
             let mut text = format!("credited {credited}");
-            for (position, rejection) in refused {
+            for (position, rejection) in rejected {
                 write!(text, "\n  share {position} refused: {rejection}").unwrap();
             }
             text
@@ -27,7 +27,7 @@ pub(super) fn outcome(outcome: &Outcome) -> String {
 
 /// Formats a score in blocks, rounded to four decimal places.
 fn blocks(score: u128) -> String {
-    let score = (score * 10_000 + SCORE_OF_A_BLOCK / 2) / SCORE_OF_A_BLOCK;
+    let score = (score * 10_000 + BLOCK_SCORE / 2) / BLOCK_SCORE;
     format!("{}.{:04}", score / 10_000, score % 10_000)
 }
 
@@ -39,11 +39,11 @@ fn raw_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-impl World {
-    pub(super) fn show(&mut self, words: &Words<'_>) -> Result<()> {
+impl Interpreter {
+    pub(super) fn show(&mut self, args: &ScriptArgs<'_>) -> Result<()> {
         let state = self.state.clone();
         let view = LedgerView::new(&state);
-        let text = match words.name(0)? {
+        let text = match args.name(0)? {
             "balances" => balances(&view),
             "accounts" => accounts(&view),
             "journal" => journal(&view),
@@ -57,11 +57,11 @@ impl World {
             "payouts" => payouts(&view),
             "totals" => totals(&view),
             "threshold" => {
-                let miner = words.name(1)?;
-                let own_atomic = view.terms(miner).unwrap().own_threshold_atomic;
+                let miner = args.name(1)?;
+                let own_atomic = view.miner_settings(miner).unwrap().own_threshold_atomic;
                 format!("{miner}: own threshold {own_atomic}")
             }
-            "workers" => workers(&view, words.name(1)?),
+            "workers" => workers(&view, args.name(1)?),
             "audits" => audits(&view),
             "bans" => bans(&view),
             "fees" => fees(&view),
@@ -72,29 +72,29 @@ impl World {
                 let (author, reason) = (finalized.author, finalized.reason);
                 format!("version {version} since entry {index} by {author:?}: {reason:?}")
             }
-            "nearest" => format!("{:?}", view.weights_nearest(number(words.name(1)?)?).unwrap()),
+            "nearest" => format!("{:?}", view.weights_nearest(number(args.name(1)?)?).unwrap()),
             "digest" => raw_hex(&view.digest().unwrap()),
-            "beginning" => match view.beginning().unwrap() {
+            "beginning" => match view.last_restore().unwrap() {
                 None => "never".into(),
                 Some(began) => {
                     let (time, kept) = (began.time_ms, began.kept_until_ms);
                     format!("at {time} with books up to {kept}: {}", began.reason)
                 }
             },
-            "tokens" => tokens(&view, words.name(1)?),
+            "tokens" => tokens(&view, args.name(1)?),
             "rules" => rules(&view),
-            "terms" => terms(&view, words.name(1)?),
+            "terms" => terms(&view, args.name(1)?),
             "credits" => incentives::credits(&view),
             "bonuses" => incentives::bonuses(&view),
             "holds" => holds(&view),
             "day" => {
                 let now_ms = view.time_ms().unwrap();
-                let taken = view.payouts_taken_on_day_of(now_ms).unwrap();
+                let taken = view.payout_debits_on_day(now_ms).unwrap();
                 format!("taken today {taken}")
             }
-            "split" => split(&view, words.name(1)?, number(words.name(2)?)?),
+            "split" => split(&view, args.name(1)?, number(args.name(2)?)?),
             "payable" => {
-                let payable = view.payable(number(words.name(1)?)?, 10).unwrap();
+                let payable = view.payable(number(args.name(1)?)?, 10).unwrap();
                 payable.iter().map(|(address, balance)| format!("{address} {balance}\n")).collect()
             }
             other => return Err(format!("cannot show {other}")),
@@ -195,10 +195,10 @@ fn reserve(view: &LedgerView<'_>) -> String {
 }
 
 fn terms(view: &LedgerView<'_>, miner: &str) -> String {
-    let terms = view.terms(miner).unwrap();
+    let terms = view.miner_settings(miner).unwrap();
     let (own, threshold) = (terms.own_threshold_atomic, terms.threshold_atomic);
     let (own_scheme, scheme) = (scheme_name(terms.own_scheme), scheme_name(terms.scheme));
-    let (by, hold) = (terms.preferred_by, terms.hold.map(|hold| hold.reason));
+    let (by, hold) = (terms.last_change, terms.hold.map(|hold| hold.reason));
     format!(
         "threshold {own}, in force {threshold}; scheme {own_scheme}, in force {scheme}; set by \
          {by:?}; held {hold:?}"
@@ -328,7 +328,7 @@ fn workers(view: &LedgerView<'_>, miner: &str) -> String {
 
 fn bans(view: &LedgerView<'_>) -> String {
     let bans = view.bans(None, 100, 0).unwrap();
-    assert_eq!(view.bans_in_force(0).unwrap(), bans.len() as u64);
+    assert_eq!(view.active_ban_count(0).unwrap(), bans.len() as u64);
     let lines = bans.iter().map(|ban| {
         format!(
             "{} of {}: {}, {} to {}, by {}\n",
@@ -363,15 +363,15 @@ fn fees(view: &LedgerView<'_>) -> String {
 
 fn strays(view: &LedgerView<'_>) -> String {
     let counts = view.stray_counts().unwrap();
-    let mut text = format!("{} kept, {} open\n", counts.kept, counts.unacknowledged);
+    let mut text = format!("{} kept, {} open\n", counts.total, counts.unacknowledged);
     for stray in view.stray_blocks().unwrap() {
         let (name, topoheight) = (name(&stray.hash), stray.topoheight);
         let (amount, at) = (stray.amount_atomic, stray.reported_at_ms);
-        let looked = stray.acknowledgement.map_or("open".to_owned(), |by| {
+        let status = stray.acknowledgement.map_or("open".to_owned(), |by| {
             let (author, reason, at) = (by.author, by.reason, by.acknowledged_at_ms);
             format!("{reason}, by {author} at {at}")
         });
-        writeln!(text, "  {name} at {topoheight} for {amount}, reported at {at}: {looked}")
+        writeln!(text, "  {name} at {topoheight} for {amount}, reported at {at}: {status}")
             .unwrap();
     }
     text
@@ -392,15 +392,15 @@ fn audits(view: &LedgerView<'_>) -> String {
 }
 
 fn tokens(view: &LedgerView<'_>, miner: &str) -> String {
-    let gate = view.gate(miner).unwrap();
+    let gate = view.token_policy(miner).unwrap();
     let mut text = format!("required {}\n", gate.is_required);
     for token in gate.tokens {
         let (name, id) = (name(&token.hash), name(&token.id()));
         let (label, ending, author) = (token.label, token.ending, token.author);
-        let (worker, end, made) = (token.worker, token.expires_at_ms, token.made_at_ms);
+        let (worker, end, created) = (token.worker, token.expires_at_ms, token.created_at_ms);
         writeln!(
             text,
-            "{name} ({id}, {ending}) \"{label}\" for {worker:?} until {end:?}, made at {made} by {author}"
+            "{name} ({id}, {ending}) \"{label}\" for {worker:?} until {end:?}, made at {created} by {author}"
         )
         .unwrap();
     }

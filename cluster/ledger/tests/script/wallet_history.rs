@@ -4,21 +4,19 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{RecordWalletHistory, WalletFunding, WalletStart};
 use raftpool_ledger::view::LedgerView;
 
-use super::{Result, Words, hash};
+use super::{Result, ScriptArgs, hash};
 
-pub(super) fn command(words: &Words<'_>) -> Result<Body> {
-    let start = WalletStart {
-        topoheight: words.number("topoheight", 0)?,
-        nonce: words.number("nonce", 0)?,
-    };
+pub(super) fn command(args: &ScriptArgs<'_>) -> Result<Body> {
+    let start =
+        WalletStart { topoheight: args.number("topoheight", 0)?, nonce: args.number("nonce", 0)? };
     let funding = WalletFunding {
-        tx_hash: hash(words.text("funding", "")),
-        topoheight: words.number("height", 0)?,
+        tx_hash: hash(args.text("funding", "")),
+        topoheight: args.number("height", 0)?,
     };
     Ok(Body::RecordWalletHistory(RecordWalletHistory {
-        pool_address: words.text("address", "pool").into(),
-        start: words.fields.contains_key("topoheight").then_some(start),
-        funding: words.fields.contains_key("funding").then_some(funding),
+        pool_address: args.text("address", "pool").into(),
+        start: args.fields.contains_key("topoheight").then_some(start),
+        funding: args.fields.contains_key("funding").then_some(funding),
     }))
 }
 

@@ -4,15 +4,15 @@ use raftpool_ledger::command::MoveWallet;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::LedgerView;
 
-use super::{Result, Words, number};
+use super::{Result, ScriptArgs, number};
 
-pub(super) fn command(words: &Words<'_>) -> Result<Body> {
-    let defunct = words.fields.get("defunct").map(|id| number(id));
+pub(super) fn command(args: &ScriptArgs<'_>) -> Result<Body> {
+    let defunct = args.fields.get("defunct").map(|id| number(id));
     Ok(Body::MoveWallet(MoveWallet {
-        network: words.text("network", "devnet").into(),
-        pool_address: words.name(0)?.into(),
+        network: args.text("network", "devnet").into(),
+        pool_address: args.name(0)?.into(),
         defunct_payout_ids: Vec::from_iter(defunct.transpose()?),
-        reason: words.text("reason", "seed-stolen").into(),
+        reason: args.text("reason", "seed-stolen").into(),
     }))
 }
 

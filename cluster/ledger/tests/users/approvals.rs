@@ -2,7 +2,7 @@
 
 use raftpool_ledger::users::DELAY_MS;
 
-use super::books::*;
+use super::fixture::*;
 
 fn settings(above_atomic: u64) -> Settings {
     Settings {
@@ -14,19 +14,19 @@ fn settings(above_atomic: u64) -> Settings {
 
 /// Returns a ledger with the owner `ann` (ID 10) and the cashier `bob` (ID 11). Their sessions are
 /// named after them.
-fn staffed(version: u32, above_atomic: u64) -> Books {
-    let mut books = Books::of_version(version);
-    books.done(change_settings(settings(above_atomic)));
+fn with_operators(version: u32, above_atomic: u64) -> TestLedger {
+    let mut ledger = TestLedger::of_version(version);
+    ledger.apply_ok(change_settings(settings(above_atomic)));
     for (id, name, role) in [(10, "ann", Role::Owner), (11, "bob", Role::Cashier)] {
-        books.done(create_user(id, name, role));
-        books.done(log_in(id, CredentialKind::PanelSession, name));
+        ledger.apply_ok(create_user(id, name, role));
+        ledger.apply_ok(log_in(id, CredentialKind::PanelSession, name));
     }
-    books
+    ledger
 }
 
-fn act(books: &mut Books, name: &str, body: Body) -> bool {
-    books.author = name.into();
-    books.is_done(as_operator(name, body))
+fn act(ledger: &mut TestLedger, name: &str, body: Body) -> bool {
+    ledger.author = name.into();
+    ledger.try_apply(as_operator(name, body))
 }
 
 fn approve() -> Body {
@@ -34,10 +34,10 @@ fn approve() -> Body {
 }
 
 /// Pays 2,000 unless the payout needs approval. Returns whether it was paid.
-fn is_paid(books: &mut Books, payout_id: u64) -> bool {
-    books.reserve(payout_id);
-    books.is_done(sign_payout(payout_id))
-        && books.is_done(Body::ConfirmPayout(ConfirmPayout {
+fn is_paid(ledger: &mut TestLedger, payout_id: u64) -> bool {
+    ledger.reserve(payout_id);
+    ledger.try_apply(sign_payout(payout_id))
+        && ledger.try_apply(Body::ConfirmPayout(ConfirmPayout {
             payout_id,
             tx_hash: vec![payout_id as u8; 32],
             block_hash: vec![9; 32],
@@ -47,20 +47,20 @@ fn is_paid(books: &mut Books, payout_id: u64) -> bool {
 
 #[test]
 fn holds_do_not_split_a_payout_into_unapproved_ones() {
-    is_fixed(|version| {
-        let mut books = staffed(version, 3_000);
-        assert!(act(&mut books, "bob", hold("b", true)) && is_paid(&mut books, 1));
-        assert!(act(&mut books, "bob", hold("b", false)));
-        is_paid(&mut books, 2)
+    assert_fixed_in_v6(|version| {
+        let mut ledger = with_operators(version, 3_000);
+        assert!(act(&mut ledger, "bob", hold("b", true)) && is_paid(&mut ledger, 1));
+        assert!(act(&mut ledger, "bob", hold("b", false)));
+        is_paid(&mut ledger, 2)
     });
 }
 
 #[test]
-fn payouts_that_nobody_has_influenced_for_a_day_are_judged_one_by_one() {
-    let mut books = staffed(6, 3_000);
-    assert!(act(&mut books, "bob", hold("b", true)) && is_paid(&mut books, 1));
-    books.pass(DAY_MS);
-    assert!(is_paid(&mut books, 2) && is_paid(&mut books, 3));
+fn payouts_are_evaluated_separately_a_day_after_an_intervention() {
+    let mut ledger = with_operators(6, 3_000);
+    assert!(act(&mut ledger, "bob", hold("b", true)) && is_paid(&mut ledger, 1));
+    ledger.advance(DAY_MS);
+    assert!(is_paid(&mut ledger, 2) && is_paid(&mut ledger, 3));
 }
 
 #[test]
@@ -71,22 +71,22 @@ fn one_owner_cannot_redirect_fees_while_two_approvals_are_required() {
             ..settings(3_000)
         })
     };
-    let mut books = staffed(8, 3_000);
-    assert!(!act(&mut books, "ann", paying("ann")));
-    books.done(paying("company"));
+    let mut ledger = with_operators(8, 3_000);
+    assert!(!act(&mut ledger, "ann", paying("ann")));
+    ledger.apply_ok(paying("company"));
     // Payouts now count cumulatively towards the approval threshold.
-    assert!(is_paid(&mut books, 1) && !is_paid(&mut books, 2));
-    assert!(!act(&mut books, "ann", paying("ann")));
-    assert!(act(&mut books, "ann", paying("company")));
-    assert!(act(&mut books, "ann", change_settings(settings(3_000))));
+    assert!(is_paid(&mut ledger, 1) && !is_paid(&mut ledger, 2));
+    assert!(!act(&mut ledger, "ann", paying("ann")));
+    assert!(act(&mut ledger, "ann", paying("company")));
+    assert!(act(&mut ledger, "ann", change_settings(settings(3_000))));
 }
 
 #[test]
-fn a_withdrawal_of_fees_makes_payouts_count_together() {
-    let mut books = staffed(8, 3_000);
+fn fee_withdrawal_makes_the_approval_threshold_cumulative() {
+    let mut ledger = with_operators(8, 3_000);
     for (from, to) in [(Account::Deposits, Account::Reserve), (Account::Reserve, Account::FeesPps)]
     {
-        books.done(Body::MoveFunds(MoveFunds {
+        ledger.apply_ok(Body::MoveFunds(MoveFunds {
             from: from.into(),
             to: to.into(),
             amount_atomic: 1,
@@ -100,67 +100,69 @@ fn a_withdrawal_of_fees_makes_payouts_count_together() {
         number: 1,
         reason: "test".into(),
     });
-    assert!(act(&mut books, "ann", withdrawal));
-    assert!(is_paid(&mut books, 1) && !is_paid(&mut books, 2));
+    assert!(act(&mut ledger, "ann", withdrawal));
+    assert!(is_paid(&mut ledger, 1) && !is_paid(&mut ledger, 2));
 }
 
 #[test]
-fn the_approval_of_an_operator_who_is_gone_does_not_count() {
+fn approval_by_a_removed_operator_does_not_count() {
     for action in
         [Action::Suspend(true), Action::Delete(true), Action::SetRole(Role::Support.into())]
     {
-        is_fixed(|version| {
-            let mut books = staffed(version, 0);
-            books.reserve(1);
-            assert!(act(&mut books, "bob", approve()));
-            assert!(act(&mut books, "ann", manage_user(11, action.clone())));
-            assert!(act(&mut books, "ann", approve()));
-            books.is_done(sign_payout(1))
+        assert_fixed_in_v6(|version| {
+            let mut ledger = with_operators(version, 0);
+            ledger.reserve(1);
+            assert!(act(&mut ledger, "bob", approve()));
+            assert!(act(&mut ledger, "ann", manage_user(11, action.clone())));
+            assert!(act(&mut ledger, "ann", approve()));
+            ledger.try_apply(sign_payout(1))
         });
     }
 }
 
 #[test]
-fn an_owner_neither_creates_his_second_approver_on_the_spot_nor_drops_the_rule() {
+fn owner_cannot_add_an_instant_approver_or_weaken_the_rule() {
     let with_new_cashier = |version, waited_ms| {
-        let mut books = staffed(version, 0);
-        books.reserve(1);
-        assert!(act(&mut books, "ann", approve()));
-        assert!(act(&mut books, "ann", manage_user(1, Action::SetRole(Role::Cashier.into()))));
-        books.pass(waited_ms);
-        books.done(log_in(1, CredentialKind::PanelSession, "farm"));
-        act(&mut books, "farm", approve()) && books.is_done(sign_payout(1))
+        let mut ledger = with_operators(version, 0);
+        ledger.reserve(1);
+        assert!(act(&mut ledger, "ann", approve()));
+        assert!(act(&mut ledger, "ann", manage_user(1, Action::SetRole(Role::Cashier.into()))));
+        ledger.advance(waited_ms);
+        ledger.apply_ok(log_in(1, CredentialKind::PanelSession, "farm"));
+        act(&mut ledger, "farm", approve()) && ledger.try_apply(sign_payout(1))
     };
-    is_fixed(|version| with_new_cashier(version, DELAY_MS - 1));
+    assert_fixed_in_v6(|version| with_new_cashier(version, DELAY_MS - 1));
     assert!(with_new_cashier(6, DELAY_MS));
     for weaker in [settings(101), sample_settings()] {
-        is_fixed(|version| act(&mut staffed(version, 100), "ann", change_settings(weaker.clone())));
+        assert_fixed_in_v6(|version| {
+            act(&mut with_operators(version, 100), "ann", change_settings(weaker.clone()))
+        });
     }
-    assert!(act(&mut staffed(6, 100), "ann", change_settings(settings(99))));
+    assert!(act(&mut with_operators(6, 100), "ann", change_settings(settings(99))));
 }
 
 #[test]
-fn a_new_pool_requires_a_second_factor_for_everything_but_a_pause() {
-    let mut books = Books {
+fn new_pool_requires_2fa_for_everything_except_pausing() {
+    let mut ledger = TestLedger {
         state: raftpool_ledger::state::MemoryState::default(),
         now_ms: DAY_MS,
         author: "ann".into(),
         index: 0,
         coin: raftpool_ledger::coin::CoinId::DEFAULT,
     };
-    books.done(finalize_version(1));
-    books.done(change_settings(sample_settings()));
-    books.done(create_user(10, "ann", Role::Owner));
-    books.done(log_in(10, CredentialKind::PanelSession, "ann"));
+    ledger.apply_ok(finalize_version(1));
+    ledger.apply_ok(change_settings(sample_settings()));
+    ledger.apply_ok(create_user(10, "ann", Role::Owner));
+    ledger.apply_ok(log_in(10, CredentialKind::PanelSession, "ann"));
     let pause = |paused| {
         let pause = PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() };
         as_operator("ann", Body::PausePayouts(pause))
     };
-    books.refused(pause(false), OperatorFactorNeeded);
+    ledger.assert_rejected(pause(false), OperatorFactorNeeded);
     let totp = SetTotp { sealed_secret: b"secret".into(), ..SetTotp::default() };
-    books.done(as_user("ann", Change::SetTotp(totp)));
-    books.done(pause(false));
-    books.done(as_user("ann", Change::RemoveTotp(true)));
-    books.pass(HOUR_MS);
-    books.done(pause(true));
+    ledger.apply_ok(as_user("ann", Change::SetTotp(totp)));
+    ledger.apply_ok(pause(false));
+    ledger.apply_ok(as_user("ann", Change::RemoveTotp(true)));
+    ledger.advance(HOUR_MS);
+    ledger.apply_ok(pause(true));
 }

@@ -4,7 +4,7 @@ use raftpool_ledger::branding::{LOGO_BYTES_MAX, headline_of};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::version_needed;
 
-use super::books::*;
+use super::fixture::*;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
@@ -28,13 +28,13 @@ fn logo(size: usize) -> Vec<u8> {
 
 #[test]
 fn a_change_keeps_absent_fields_and_clears_empty_ones() {
-    let mut ledger = Books::new();
-    ledger.done(set(|it| {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(set(|it| {
         it.name = Some("Acme Hash".into());
         it.terms = Some("One.\n\nTwo.".into());
         it.logo = Some(logo(20));
     }));
-    ledger.done(set(|it| it.logo = Some(Vec::new())));
+    ledger.apply_ok(set(|it| it.logo = Some(Vec::new())));
     let view = ledger.view();
     assert_eq!(view.branding_name().unwrap().unwrap(), "Acme Hash");
     assert_eq!(view.branding_terms().unwrap(), ["One.", "", "Two."]);
@@ -44,11 +44,11 @@ fn a_change_keeps_absent_fields_and_clears_empty_ones() {
 
 #[test]
 fn a_repeated_change_is_audited_once_and_without_the_logo() {
-    let mut ledger = Books::new();
-    let audits = |ledger: &Books| ledger.view().audits(None, 100).unwrap().len();
+    let mut ledger = TestLedger::new();
+    let audits = |ledger: &TestLedger| ledger.view().audits(None, 100).unwrap().len();
     let before = audits(&ledger);
     for _ in 0..2 {
-        ledger.done(set(|it| it.logo = Some(logo(LOGO_BYTES_MAX))));
+        ledger.apply_ok(set(|it| it.logo = Some(logo(LOGO_BYTES_MAX))));
     }
     assert_eq!(audits(&ledger), before + 1);
     let records = ledger.state.pairs().values();
@@ -57,10 +57,10 @@ fn a_repeated_change_is_audited_once_and_without_the_logo() {
 
 #[test]
 fn unsafe_or_oversized_branding_is_rejected() {
-    let mut ledger = Books::new();
-    ledger.done(set(|it| it.name = Some("矿".repeat(48))));
-    ledger.done(links(8, "Chat", "https://chat.example/@acme?a=1#b"));
-    ledger.done(links(1, "Support", "mailto:help@acme.example"));
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(set(|it| it.name = Some("矿".repeat(48))));
+    ledger.apply_ok(links(8, "Chat", "https://chat.example/@acme?a=1#b"));
+    ledger.apply_ok(links(1, "Support", "mailto:help@acme.example"));
     let before = ledger.view().branding().unwrap();
     for (field, body) in [
         ("name", set(|it| it.name = Some("a".repeat(49)))),
@@ -79,30 +79,30 @@ fn unsafe_or_oversized_branding_is_rejected() {
         ("link URL", links(1, "a", "https:///")),
         ("link URL", links(1, "a", "mailto:help")),
     ] {
-        ledger.invalid(body, field);
+        ledger.assert_invalid(body, field);
     }
     assert_eq!(ledger.view().branding().unwrap(), before);
 }
 
 #[test]
-fn each_coin_has_a_headline_of_its_own() {
+fn each_coin_has_its_own_headline() {
     let headline = |coin: CoinId, text: &str| {
         set(|it| (it.headline, it.headline_coin) = (Some(text.into()), coin.field()))
     };
-    let headlines = |ledger: &Books| {
+    let headlines = |ledger: &TestLedger| {
         let branding = ledger.view().branding().unwrap();
         [CoinId::DEFAULT, SAMPLE_COIN].map(|coin| headline_of(&branding, coin).to_owned())
     };
-    let mut ledger = Books::new();
+    let mut ledger = TestLedger::new();
     let second = headline(SAMPLE_COIN, "Second");
     assert_eq!(version_needed(&second), 12);
-    ledger.refused(second.clone(), Rejection::UnknownCoin(SAMPLE_COIN));
-    ledger.done(add_coin(sample_coin(), sample_coin_settings()));
-    ledger.done(headline(CoinId::DEFAULT, "First"));
+    ledger.assert_rejected(second.clone(), Rejection::UnknownCoin(SAMPLE_COIN));
+    ledger.apply_ok(add_coin(sample_coin(), sample_coin_settings()));
+    ledger.apply_ok(headline(CoinId::DEFAULT, "First"));
     assert_eq!(headlines(&ledger), ["First", ""]);
-    ledger.done(second);
+    ledger.apply_ok(second);
     assert_eq!(headlines(&ledger), ["First", "Second"]);
-    ledger.done(headline(SAMPLE_COIN, ""));
+    ledger.apply_ok(headline(SAMPLE_COIN, ""));
     assert_eq!(headlines(&ledger), ["First", ""]);
     assert!(ledger.view().branding().unwrap().coin_headlines.is_empty());
 }

@@ -3,25 +3,25 @@
 use raftpool_ledger::command::change_workers::Place;
 use raftpool_ledger::view::UserWorker;
 
-use super::books::*;
+use super::fixture::*;
 
 /// Returns `part` of each worker of `a`, ordered by worker name.
-fn seen<T>(books: &Books, part: fn(UserWorker) -> T) -> Vec<T> {
-    let workers = books.view().user_workers(&books.user(), "a", None, 99).unwrap();
+fn worker_view<T>(ledger: &TestLedger, part: fn(UserWorker) -> T) -> Vec<T> {
+    let workers = ledger.view().user_workers(&ledger.user(), "a", None, 99).unwrap();
     workers.into_iter().map(part).collect()
 }
 
-fn groups(books: &Books) -> Vec<u64> {
-    seen(books, |worker| worker.group_id.unwrap_or_default())
+fn groups(ledger: &TestLedger) -> Vec<u64> {
+    worker_view(ledger, |worker| worker.group_id.unwrap_or_default())
 }
 
-fn choose(worker: &str, choice: ChangeWorkers) -> Body {
+fn change_worker(worker: &str, choice: ChangeWorkers) -> Body {
     let workers = vec![WorkerId { miner: "a".into(), worker: worker.into() }];
     change(Change::ChangeWorkers(ChangeWorkers { workers, ..choice }))
 }
 
 fn name(worker: &str, name: &str) -> Body {
-    choose(worker, ChangeWorkers { name: Some(name.into()), ..ChangeWorkers::default() })
+    change_worker(worker, ChangeWorkers { name: Some(name.into()), ..ChangeWorkers::default() })
 }
 
 fn group_of_address(id: u64, name: &str, miner: &str) -> Group {
@@ -33,115 +33,121 @@ fn group_of_address(id: u64, name: &str, miner: &str) -> Group {
 }
 
 #[test]
-fn a_worker_is_where_it_was_put_or_else_in_the_group_of_its_longest_prefix() {
-    let mut books = Books::new();
-    books.done(make_group("s", 2, "cellar", &["rig-c"]));
-    books.done(make_group("s", 1, "rigs", &["rig"]));
-    books.work("a", &["RIG-a", "rig-b", "rig-c1"]);
-    assert_eq!(groups(&books), [1, 1, 2, 0]);
-    books.done(place_workers("s", 2, "a", &["RIG-a", "w", "w"]));
-    books.done(place_workers("s", 0, "a", &["rig-b"]));
-    books.done(name("w", "old one"));
-    assert_eq!(groups(&books), [2, 0, 2, 2]);
-    let page = books.view().user_workers(&books.user(), "a", Some("RIG-a"), 1).unwrap();
-    assert!(page[0].is_placed && page[0].group_id.is_none());
-    books.done(choose(
+fn explicit_group_overrides_the_longest_prefix_match() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(create_group("s", 2, "cellar", &["rig-c"]));
+    ledger.apply_ok(create_group("s", 1, "rigs", &["rig"]));
+    ledger.work("a", &["RIG-a", "rig-b", "rig-c1"]);
+    assert_eq!(groups(&ledger), [1, 1, 2, 0]);
+    ledger.apply_ok(assign_workers("s", 2, "a", &["RIG-a", "w", "w"]));
+    ledger.apply_ok(assign_workers("s", 0, "a", &["rig-b"]));
+    ledger.apply_ok(name("w", "old one"));
+    assert_eq!(groups(&ledger), [2, 0, 2, 2]);
+    let page = ledger.view().user_workers(&ledger.user(), "a", Some("RIG-a"), 1).unwrap();
+    assert!(page[0].is_assigned && page[0].group_id.is_none());
+    ledger.apply_ok(change_worker(
         "rig-b",
         ChangeWorkers { place: Some(Place::ByPrefix(true)), ..ChangeWorkers::default() },
     ));
-    books.done(change(Change::DeleteGroup(2)));
-    assert_eq!(groups(&books), [1, 1, 1, 0]);
-    assert_eq!(seen(&books, |worker| worker.name)[3].as_deref(), Some("old one"));
-    assert_eq!(books.user().worker_choices, 1);
+    ledger.apply_ok(change(Change::DeleteGroup(2)));
+    assert_eq!(groups(&ledger), [1, 1, 1, 0]);
+    assert_eq!(worker_view(&ledger, |worker| worker.name)[3].as_deref(), Some("old one"));
+    assert_eq!(ledger.user().worker_choices, 1);
 }
 
 #[test]
-fn groups_reach_over_addresses_and_forget_one_that_is_left() {
-    let mut books = Books::new();
-    let of_b = |books: &Books| {
-        books.view().user_worker(&books.user(), "b", "w").unwrap().unwrap().group_id
+fn groups_span_addresses_and_drop_unfollowed_ones() {
+    let mut ledger = TestLedger::new();
+    let group_of_b = |ledger: &TestLedger| {
+        ledger.view().user_worker(&ledger.user(), "b", "w").unwrap().unwrap().group_id
     };
     let only_b = change(Change::MakeGroup(group_of_address(2, "second", "b")));
-    books.refused(only_b.clone(), NotFollowed("b".into()));
-    books.done(follow_address("s", "b"));
-    books.done(only_b);
-    books.done(make_group("s", 1, "all", &["w"]));
-    assert_eq!((groups(&books)[0], of_b(&books)), (1, Some(2)));
-    books.done(place_workers("s", 2, "b", &["w"]));
-    books.done(change(Change::UnfollowAddress("b".into())));
-    books.done(follow_address("s", "b"));
-    assert_eq!(of_b(&books), Some(1));
+    ledger.assert_rejected(only_b.clone(), NotFollowed("b".into()));
+    ledger.apply_ok(follow_address("s", "b"));
+    ledger.apply_ok(only_b);
+    ledger.apply_ok(create_group("s", 1, "all", &["w"]));
+    assert_eq!((groups(&ledger)[0], group_of_b(&ledger)), (1, Some(2)));
+    ledger.apply_ok(assign_workers("s", 2, "b", &["w"]));
+    ledger.apply_ok(change(Change::UnfollowAddress("b".into())));
+    ledger.apply_ok(follow_address("s", "b"));
+    assert_eq!(group_of_b(&ledger), Some(1));
 }
 
 #[test]
-fn groups_and_names_are_for_their_users_eyes() {
-    let mut books = Books::new();
-    books.done(make_group("s", 1, "all", &[""]));
-    books.done(name("w", "mine"));
-    let other = books.join(2);
-    books.done(follow_address(&other, "a"));
-    books.refused(place_workers(&other, 1, "a", &["w"]), Unknown("group"));
-    books.refused(as_user(&other, Change::DeleteGroup(1)), Unknown("group"));
-    let view = books.view();
-    let seen = view.user_worker(&view.user(2).unwrap().unwrap(), "a", "w").unwrap().unwrap();
-    assert_eq!((seen.group_id, seen.name), (None, None));
+fn groups_and_names_are_private_to_their_user() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(create_group("s", 1, "all", &[""]));
+    ledger.apply_ok(name("w", "mine"));
+    let other = ledger.register(2);
+    ledger.apply_ok(follow_address(&other, "a"));
+    ledger.assert_rejected(assign_workers(&other, 1, "a", &["w"]), Unknown("group"));
+    ledger.assert_rejected(as_user(&other, Change::DeleteGroup(1)), Unknown("group"));
+    let view = ledger.view();
+    let worker_view = view.user_worker(&view.user(2).unwrap().unwrap(), "a", "w").unwrap().unwrap();
+    assert_eq!((worker_view.group_id, worker_view.name), (None, None));
     assert_eq!(view.worker_label("a", "w").unwrap(), None);
 }
 
 #[test]
-fn what_would_be_ambiguous_or_unknown_is_refused_as_a_whole() {
-    let mut books = Books::new();
-    books.done(make_group("s", 1, "hall", &["h"]));
-    books.done(make_group("s", 1, "hall", &["h"]));
-    books.refused(make_group("s", 2, "Hall", &[]), Exists("group name"));
-    books.refused(make_group("s", 2, "house", &["H"]), Exists("prefix"));
+fn ambiguous_or_unknown_changes_are_rejected_atomically() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(create_group("s", 1, "hall", &["h"]));
+    ledger.apply_ok(create_group("s", 1, "hall", &["h"]));
+    ledger.assert_rejected(create_group("s", 2, "Hall", &[]), Exists("group name"));
+    ledger.assert_rejected(create_group("s", 2, "house", &["H"]), Exists("prefix"));
     for bad in [" ", "two\nlines", "a\u{202e}b", &"x".repeat(65)] {
-        books.invalid(make_group("s", 2, bad, &[]), "name");
+        ledger.assert_invalid(create_group("s", 2, bad, &[]), "name");
     }
     let unknown = Rejection::UnknownWorker { miner: "a".into(), worker: "x".into() };
-    books.refused(place_workers("s", 1, "a", &["w", "x"]), unknown);
-    books.refused(place_workers("s", 1, "b", &["w"]), NotFollowed("b".into()));
-    assert_eq!(groups(&books), [0]);
-    books.done(change(Change::ChangeGroup(group_of_address(1, "Hall", "a"))));
-    assert_eq!(groups(&books), [1]);
+    ledger.assert_rejected(assign_workers("s", 1, "a", &["w", "x"]), unknown);
+    ledger.assert_rejected(assign_workers("s", 1, "b", &["w"]), NotFollowed("b".into()));
+    assert_eq!(groups(&ledger), [0]);
+    ledger.apply_ok(change(Change::ChangeGroup(group_of_address(1, "Hall", "a"))));
+    assert_eq!(groups(&ledger), [1]);
 }
 
 #[test]
-fn groups_and_placed_workers_are_bounded() {
-    let mut books = Books::new();
-    assert_eq!(books.room_for(|_, id| make_group("s", id, &id.to_string(), &[])), 64);
+fn groups_and_assigned_workers_are_limited() {
+    let mut ledger = TestLedger::new();
+    assert_eq!(ledger.count_until_limit(|_, id| create_group("s", id, &id.to_string(), &[])), 64);
     let names = Vec::from_iter((0..500).map(|number| number.to_string()));
     let names = Vec::from_iter(names.iter().map(String::as_str));
-    let another_farm = |books: &mut Books, id: u64| {
-        books.work(&id.to_string(), &names);
-        books.done(follow_address("s", &id.to_string()));
-        place_workers("s", 100, &id.to_string(), &names)
+    let another_farm = |ledger: &mut TestLedger, id: u64| {
+        ledger.work(&id.to_string(), &names);
+        ledger.apply_ok(follow_address("s", &id.to_string()));
+        assign_workers("s", 100, &id.to_string(), &names)
     };
-    assert_eq!(books.room_for(another_farm) * 500, 20_000);
+    assert_eq!(ledger.count_until_limit(another_farm) * 500, 20_000);
 }
 
 #[test]
-fn a_worker_that_was_cleared_away_comes_back_with_its_next_share() {
-    let mut books = Books::new();
-    let cleared = |books: &Books| seen(books, |worker| worker.is_cleared);
-    let all = |silent_since_ms| {
-        change(Change::ClearWorkers(ClearWorkers { miner: String::new(), silent_since_ms }))
+fn cleared_worker_reappears_with_its_next_share() {
+    let mut ledger = TestLedger::new();
+    let cleared = |ledger: &TestLedger| worker_view(ledger, |worker| worker.is_cleared);
+    let all = |offline_since_ms| {
+        change(Change::ClearWorkers(ClearWorkers {
+            miner: String::new(),
+            silent_since_ms: offline_since_ms,
+        }))
     };
     let one = |worker, is_cleared| {
-        choose(worker, ChangeWorkers { is_cleared: Some(is_cleared), ..ChangeWorkers::default() })
+        change_worker(
+            worker,
+            ChangeWorkers { is_cleared: Some(is_cleared), ..ChangeWorkers::default() },
+        )
     };
-    books.now_ms += DAY_MS;
-    books.work("a", &["x"]);
-    books.done(all(books.now_ms - HOUR_MS));
-    assert_eq!(cleared(&books), [true, false]);
-    books.done(one("w", false));
-    books.done(one("x", true));
-    assert_eq!(cleared(&books), [false, true]);
-    books.done(all(u64::MAX));
-    assert_eq!(cleared(&books), [true, true]);
-    books.now_ms += 1;
-    books.work("a", &["x"]);
-    assert_eq!(cleared(&books), [true, false]);
-    books.done(all(0));
-    assert_eq!(cleared(&books), [false, false]);
+    ledger.now_ms += DAY_MS;
+    ledger.work("a", &["x"]);
+    ledger.apply_ok(all(ledger.now_ms - HOUR_MS));
+    assert_eq!(cleared(&ledger), [true, false]);
+    ledger.apply_ok(one("w", false));
+    ledger.apply_ok(one("x", true));
+    assert_eq!(cleared(&ledger), [false, true]);
+    ledger.apply_ok(all(u64::MAX));
+    assert_eq!(cleared(&ledger), [true, true]);
+    ledger.now_ms += 1;
+    ledger.work("a", &["x"]);
+    assert_eq!(cleared(&ledger), [true, false]);
+    ledger.apply_ok(all(0));
+    assert_eq!(cleared(&ledger), [false, false]);
 }

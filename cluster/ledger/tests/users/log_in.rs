@@ -3,9 +3,9 @@
 use raftpool_ledger::command::reset_password::By;
 use raftpool_ledger::users::password_locked_until_ms;
 
-use super::books::*;
+use super::fixture::*;
 
-fn enter(session: &str, proof: Proof) -> Body {
+fn log_in_with(session: &str, proof: Proof) -> Body {
     Body::LogIn(LogIn {
         user_id: 1,
         proof: Some(proof),
@@ -14,23 +14,23 @@ fn enter(session: &str, proof: Proof) -> Body {
 }
 
 /// Returns a ledger with TOTP enabled, step 10 already used, and `rescue` as a recovery code.
-fn with_totp() -> Books {
-    let mut books = Books::with_contact(Channel::Email);
+fn with_totp() -> TestLedger {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
     let recovery_codes = Some(RecoveryCodes { hashes: vec![hash("rescue")] });
-    books.done(change(Change::SetTotp(SetTotp {
+    ledger.apply_ok(change(Change::SetTotp(SetTotp {
         sealed_secret: b"secret".to_vec(),
         step: 10,
         recovery_codes,
     })));
-    books
+    ledger
 }
 
-fn code(books: &Books, totp_step: u64) -> Proof {
-    Proof { totp_step, ..books.password() }
+fn code(ledger: &TestLedger, totp_step: u64) -> Proof {
+    Proof { totp_step, ..ledger.password() }
 }
 
-fn rescue(books: &Books) -> Proof {
-    Proof { recovery_code_hash: hash("rescue"), ..books.password() }
+fn recovery_code(ledger: &TestLedger) -> Proof {
+    Proof { recovery_code_hash: hash("rescue"), ..ledger.password() }
 }
 
 fn failure(is_code: bool) -> Body {
@@ -49,34 +49,37 @@ fn reset(password: &str, by: By, proof: Proof) -> Body {
 
 #[test]
 fn a_code_used_on_two_nodes_opens_one_session() {
-    let mut books = with_totp();
-    books.refused(enter("one", books.password()), SecondFactorNeeded);
-    books.refused(change(Change::StepUp(books.password())), SecondFactorNeeded);
-    books.refused(enter("one", code(&books, 10)), ProofRefused);
-    for (session, proof) in [("one", code(&books, 11)), ("two", rescue(&books))] {
-        books.refused(enter(session, Proof { has_password: false, ..proof.clone() }), ProofRefused);
-        books.done(enter(session, proof.clone()));
+    let mut ledger = with_totp();
+    ledger.assert_rejected(log_in_with("one", ledger.password()), SecondFactorNeeded);
+    ledger.assert_rejected(change(Change::StepUp(ledger.password())), SecondFactorNeeded);
+    ledger.assert_rejected(log_in_with("one", code(&ledger, 10)), InvalidProof);
+    for (session, proof) in [("one", code(&ledger, 11)), ("two", recovery_code(&ledger))] {
+        ledger.assert_rejected(
+            log_in_with(session, Proof { has_password: false, ..proof.clone() }),
+            InvalidProof,
+        );
+        ledger.apply_ok(log_in_with(session, proof.clone()));
         // A retry after a lost response succeeds.
-        books.done(enter(session, proof.clone()));
-        books.refused(enter("other", proof), ProofRefused);
+        ledger.apply_ok(log_in_with(session, proof.clone()));
+        ledger.assert_rejected(log_in_with("other", proof), InvalidProof);
     }
-    assert_eq!(books.user().credentials.len(), 3);
+    assert_eq!(ledger.user().credentials.len(), 3);
 }
 
 #[test]
-fn recovery_codes_go_with_the_last_factor() {
+fn removing_the_last_factor_removes_recovery_codes() {
     for removal in [change(Change::RemoveTotp(true)), manage_user(1, Action::RemoveFactors(true))] {
-        let mut books = with_totp();
-        books.done(removal);
-        assert!(books.user().recovery_code_hashes.is_empty());
-        books.done(enter("t", books.password()));
+        let mut ledger = with_totp();
+        ledger.apply_ok(removal);
+        assert!(ledger.user().recovery_code_hashes.is_empty());
+        ledger.apply_ok(log_in_with("t", ledger.password()));
     }
 }
 
 #[test]
-fn a_passkey_signs_each_challenge_once_and_a_copy_of_it_is_refused() {
-    let mut books = Books::new();
-    books.done(change(Change::AddPasskey(AddPasskey {
+fn replayed_challenge_and_cloned_passkey_are_rejected() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(change(Change::AddPasskey(AddPasskey {
         credential_id: vec![1],
         public_key: vec![2],
         ..AddPasskey::default()
@@ -90,134 +93,141 @@ fn a_passkey_signs_each_challenge_once_and_a_copy_of_it_is_refused() {
         }),
         ..Proof::default()
     };
-    books.refused(enter("t", books.password()), SecondFactorNeeded);
-    books.refused(enter("t", code(&books, 1)), ProofRefused);
-    books.refused(enter("t", passkey(0, 1, false)), ProofRefused);
-    books.done(enter("t", passkey(0, 1, true)));
-    books.refused(enter("u", passkey(0, 1, true)), ProofRefused);
-    books.done(enter("u", Proof { has_password: true, ..passkey(5, 2, false) }));
-    books.refused(enter("v", passkey(5, 3, true)), ProofRefused);
-    books.done(change(Change::RemovePasskey(vec![1])));
-    books.refused(enter("v", passkey(6, 4, true)), ProofRefused);
+    ledger.assert_rejected(log_in_with("t", ledger.password()), SecondFactorNeeded);
+    ledger.assert_rejected(log_in_with("t", code(&ledger, 1)), InvalidProof);
+    ledger.assert_rejected(log_in_with("t", passkey(0, 1, false)), InvalidProof);
+    ledger.apply_ok(log_in_with("t", passkey(0, 1, true)));
+    ledger.assert_rejected(log_in_with("u", passkey(0, 1, true)), InvalidProof);
+    ledger.apply_ok(log_in_with("u", Proof { has_password: true, ..passkey(5, 2, false) }));
+    ledger.assert_rejected(log_in_with("v", passkey(5, 3, true)), InvalidProof);
+    ledger.apply_ok(change(Change::RemovePasskey(vec![1])));
+    ledger.assert_rejected(log_in_with("v", passkey(6, 4, true)), InvalidProof);
 }
 
 #[test]
-fn a_changed_password_ends_other_sessions_and_log_ins_that_are_on_their_way() {
-    let mut books = Books::new();
-    books.done(manage_user(1, Action::SetRole(Role::Viewer.into())));
-    books.done(log_in(1, CredentialKind::PanelSession, "panel"));
-    let old = books.password();
-    books.done(enter("other", old.clone()));
-    books.done(change(Change::SetPassword(b"another".to_vec())));
-    assert_eq!(["s", "other", "panel"].map(|each| books.is_open(each)), [true, false, false]);
-    books.refused(enter("late", old), SecretsChanged);
-    books.done(enter("new", books.password()));
+fn password_change_ends_other_sessions_and_in_flight_logins() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(manage_user(1, Action::SetRole(Role::Viewer.into())));
+    ledger.apply_ok(log_in(1, CredentialKind::PanelSession, "panel"));
+    let old = ledger.password();
+    ledger.apply_ok(log_in_with("other", old.clone()));
+    ledger.apply_ok(change(Change::SetPassword(b"another".to_vec())));
+    assert_eq!(
+        ["s", "other", "panel"].map(|each| ledger.authenticates(each)),
+        [true, false, false]
+    );
+    ledger.assert_rejected(log_in_with("late", old), SecretsChanged);
+    ledger.apply_ok(log_in_with("new", ledger.password()));
 }
 
 #[test]
-fn sessions_end_by_age_by_idleness_and_to_make_room() {
-    let mut books = Books::new();
+fn sessions_end_by_age_idleness_or_eviction() {
+    let mut ledger = TestLedger::new();
     for number in 0..8 {
-        books.now_ms += 1;
-        books.done(change(Change::Touch(true)));
-        books.done(enter(&number.to_string(), books.password()));
+        ledger.now_ms += 1;
+        ledger.apply_ok(change(Change::Touch(true)));
+        ledger.apply_ok(log_in_with(&number.to_string(), ledger.password()));
     }
-    assert_eq!(["s", "0", "1"].map(|each| books.is_open(each)), [true, false, true]);
-    books.done(change(Change::EndOtherSessions(true)));
-    assert_eq!(books.user().credentials.len(), 1);
+    assert_eq!(["s", "0", "1"].map(|each| ledger.authenticates(each)), [true, false, true]);
+    ledger.apply_ok(change(Change::EndOtherSessions(true)));
+    assert_eq!(ledger.user().credentials.len(), 1);
     let session = Some(NewCredential {
         idle_ms: HOUR_MS,
         ..sample_credential(CredentialKind::Session, "idle")
     });
-    books.done(Body::LogIn(LogIn { user_id: 1, proof: Some(books.password()), session }));
+    ledger.apply_ok(Body::LogIn(LogIn { user_id: 1, proof: Some(ledger.password()), session }));
     for _ in 0..2 {
-        books.now_ms += HOUR_MS - 1;
-        books.done(as_user("idle", Change::Touch(true)));
+        ledger.now_ms += HOUR_MS - 1;
+        ledger.apply_ok(as_user("idle", Change::Touch(true)));
     }
-    books.now_ms += HOUR_MS;
-    books.refused(as_user("idle", Change::Touch(true)), SessionOver);
-    books.now_ms = 31 * DAY_MS - 1;
-    assert!(books.is_open("s"));
-    books.now_ms += 1;
-    books.refused(change(Change::Touch(true)), SessionOver);
+    ledger.now_ms += HOUR_MS;
+    ledger.assert_rejected(as_user("idle", Change::Touch(true)), SessionExpired);
+    ledger.now_ms = 31 * DAY_MS - 1;
+    assert!(ledger.authenticates("s"));
+    ledger.now_ms += 1;
+    ledger.assert_rejected(change(Change::Touch(true)), SessionExpired);
 }
 
 #[test]
-fn wrong_passwords_cost_growing_delays_and_then_a_quarter_of_an_hour() {
-    let mut books = Books::with_contact(Channel::Email);
+fn wrong_passwords_cause_growing_delays_then_a_15_minute_lock() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
     let mut seconds = Vec::new();
     for _ in 0..21 {
-        books.done(failure(false));
-        let before_ms = books.now_ms;
-        if let Some(until_ms) = password_locked_until_ms(&books.user(), None, before_ms) {
-            books.refused(enter("t", books.password()), Locked { until_ms });
-            books.refused(failure(false), Locked { until_ms });
-            books.now_ms = until_ms;
+        ledger.apply_ok(failure(false));
+        let before_ms = ledger.now_ms;
+        if let Some(until_ms) = password_locked_until_ms(&ledger.user(), None, before_ms) {
+            ledger.assert_rejected(log_in_with("t", ledger.password()), Locked { until_ms });
+            ledger.assert_rejected(failure(false), Locked { until_ms });
+            ledger.now_ms = until_ms;
         }
-        seconds.push((books.now_ms - before_ms) / 1_000);
+        seconds.push((ledger.now_ms - before_ms) / 1_000);
     }
     assert_eq!(seconds, [&[0; 5][..], &[1, 2, 4, 8, 16, 32], &[60; 8], &[900, 0]].concat());
-    assert_eq!(books.notices()[0].facts[0].security(), SecurityEvent::Locked);
-    books.done(enter("t", books.password()));
-    assert_eq!(books.user().password_lock, None);
+    assert_eq!(ledger.notifications()[0].facts[0].security(), SecurityEvent::Locked);
+    ledger.apply_ok(log_in_with("t", ledger.password()));
+    assert_eq!(ledger.user().password_lock, None);
 }
 
 #[test]
-fn who_has_the_password_gets_four_guesses_at_the_code_a_day_and_locks_nobody_out() {
-    let mut books = with_totp();
+fn code_guesses_are_limited_to_four_a_day_and_recovery_still_works() {
+    let mut ledger = with_totp();
     for _ in 0..25 {
-        books.now_ms += 6 * HOUR_MS;
-        books.done(failure(true));
+        ledger.now_ms += 6 * HOUR_MS;
+        ledger.apply_ok(failure(true));
     }
-    let until_ms = books.now_ms + 6 * HOUR_MS;
-    books.refused(enter("t", code(&books, 11)), Locked { until_ms });
-    books.done(enter("t", rescue(&books)));
-    books.done(manage_user(1, Action::Unlock(true)));
-    books.done(enter("u", code(&books, 11)));
+    let until_ms = ledger.now_ms + 6 * HOUR_MS;
+    ledger.assert_rejected(log_in_with("t", code(&ledger, 11)), Locked { until_ms });
+    ledger.apply_ok(log_in_with("t", recovery_code(&ledger)));
+    ledger.apply_ok(manage_user(1, Action::Unlock(true)));
+    ledger.apply_ok(log_in_with("u", code(&ledger, 11)));
 }
 
 #[test]
-fn a_reset_works_once_and_never_around_the_second_factor() {
-    let mut books = with_totp();
-    books.done(make_credential(CredentialKind::ApiToken, "token"));
-    books.pass(2 * DAY_MS);
+fn reset_works_once_and_never_bypasses_the_second_factor() {
+    let mut ledger = with_totp();
+    ledger.apply_ok(create_credential(CredentialKind::ApiToken, "token"));
+    ledger.advance(2 * DAY_MS);
     let mail = || By::ContactId(1);
-    books.refused(reset("new", mail(), books.password()), SecondFactorNeeded);
-    let again = reset("newer", mail(), code(&books, 12));
-    books.done(reset("new", mail(), code(&books, 11)));
-    books.refused(again, SecretsChanged);
-    assert_eq!(books.user().sealed_password, b"new");
-    assert_eq!(books.user().credentials, []);
-    books.refused(enter("t", books.password()), SecondFactorNeeded);
+    ledger.assert_rejected(reset("new", mail(), ledger.password()), SecondFactorNeeded);
+    let again = reset("newer", mail(), code(&ledger, 12));
+    ledger.apply_ok(reset("new", mail(), code(&ledger, 11)));
+    ledger.assert_rejected(again, SecretsChanged);
+    assert_eq!(ledger.user().sealed_password, b"new");
+    assert_eq!(ledger.user().credentials, []);
+    ledger.assert_rejected(log_in_with("t", ledger.password()), SecondFactorNeeded);
 }
 
 #[test]
-fn a_reset_takes_a_confirmed_mailbox_or_the_wallet_of_an_owned_address() {
-    let mut books = Books::with_contact(Channel::Sms);
-    books.done(add_contact("s", 2, Channel::Email, b"unconfirmed"));
+fn reset_requires_a_confirmed_email_or_an_owned_wallet() {
+    let mut ledger = TestLedger::with_contact(Channel::Sms);
+    ledger.apply_ok(add_contact("s", 2, Channel::Email, b"unconfirmed"));
     for id in 1..=3 {
-        books.refused(reset("new", By::ContactId(id), books.password()), Unknown("contact"));
+        ledger.assert_rejected(
+            reset("new", By::ContactId(id), ledger.password()),
+            Unknown("contact"),
+        );
     }
-    let signed = By::Address(books.sign("a"));
-    books.refused(reset("new", signed.clone(), books.password()), NotOwned("a".into()));
-    books.own("s", "a");
-    books.pass(2 * DAY_MS);
-    let signed = By::Address(books.sign("a"));
-    books.done(reset("new", signed.clone(), books.password()));
-    books.refused(reset("newer", signed, books.password()), Rejection::OwnerSessionOver);
+    let signed = By::Address(ledger.sign("a"));
+    ledger.assert_rejected(reset("new", signed.clone(), ledger.password()), NotOwned("a".into()));
+    ledger.own("s", "a");
+    ledger.advance(2 * DAY_MS);
+    let signed = By::Address(ledger.sign("a"));
+    ledger.apply_ok(reset("new", signed.clone(), ledger.password()));
+    ledger
+        .assert_rejected(reset("newer", signed, ledger.password()), Rejection::OwnerSessionExpired);
 }
 
 #[test]
-fn restored_books_let_no_credential_and_no_reset_link_in() {
-    let mut books = Books::with_contact(Channel::Email);
-    books.done(make_credential(CredentialKind::ApiToken, "token"));
-    books.done(make_credential(CredentialKind::ReadLink, "link"));
-    let link = reset("new", By::ContactId(1), books.password());
-    books.done(begin_anew());
-    books.refused(link, SecretsChanged);
-    books.done(enter("t", books.password()));
+fn restore_invalidates_credentials_and_reset_links() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.apply_ok(create_credential(CredentialKind::ApiToken, "token"));
+    ledger.apply_ok(create_credential(CredentialKind::ReadLink, "link"));
+    let link = reset("new", By::ContactId(1), ledger.password());
+    ledger.apply_ok(begin_anew());
+    ledger.assert_rejected(link, SecretsChanged);
+    ledger.apply_ok(log_in_with("t", ledger.password()));
     assert_eq!(
-        ["s", "token", "link", "t"].map(|each| books.is_open(each)),
+        ["s", "token", "link", "t"].map(|each| ledger.authenticates(each)),
         [false, false, false, true]
     );
 }

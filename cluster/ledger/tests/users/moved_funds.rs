@@ -6,7 +6,7 @@ use raftpool_ledger::command::Account::{Bonus, Deposits, FeesPplns, Mature};
 use raftpool_ledger::sales::awaits_approval;
 use raftpool_ledger::users::DELAY_MS;
 
-use super::books::*;
+use super::fixture::*;
 use super::sales::credit;
 
 pub const COIN: u64 = 100_000_000;
@@ -24,20 +24,20 @@ pub fn two_approvals() -> Settings {
 
 /// Returns a ledger with the owner `ann` (ID 10), the cashier `bob` (ID 11), and the miner `b` with
 /// 160 coins. No operator has influenced payouts for a day.
-pub fn staffed(version: u32, settings: Settings) -> Books {
-    let mut pool = Books::established(version);
-    pool.done(change_settings(settings));
-    pool.done(create_user(10, "ann", Role::Owner));
-    pool.done(create_user(11, "bob", Role::Cashier));
-    pool.done(credit("b", 160 * COIN));
-    pool.pass(DAY_MS);
+pub fn with_operators(version: u32, settings: Settings) -> TestLedger {
+    let mut pool = TestLedger::established(version);
+    pool.apply_ok(change_settings(settings));
+    pool.apply_ok(create_user(10, "ann", Role::Owner));
+    pool.apply_ok(create_user(11, "bob", Role::Cashier));
+    pool.apply_ok(credit("b", 160 * COIN));
+    pool.advance(DAY_MS);
     pool
 }
 
 /// Runs a command as operator `id` in a new panel session.
-pub fn act(pool: &mut Books, id: u64, body: Body) -> Outcome {
+pub fn act(pool: &mut TestLedger, id: u64, body: Body) -> Outcome {
     let session = format!("panel {}", pool.index);
-    pool.done(log_in(id, CredentialKind::PanelSession, &session));
+    pool.apply_ok(log_in(id, CredentialKind::PanelSession, &session));
     pool.author = pool.view().user(id).unwrap().unwrap().name;
     let outcome = pool.run(as_operator(&session, body));
     pool.author = "test".into();
@@ -45,7 +45,7 @@ pub fn act(pool: &mut Books, id: u64, body: Body) -> Outcome {
 }
 
 #[track_caller]
-pub fn by_owner(pool: &mut Books, body: Body) {
+pub fn by_owner(pool: &mut TestLedger, body: Body) {
     assert_eq!(act(pool, 10, body), Outcome::Done);
 }
 
@@ -55,22 +55,22 @@ pub fn before_and_after<T>(scenario: impl Fn(u32) -> T) -> [T; 2] {
 }
 
 /// Sets up `a` to be paid through PayPal at 1 USD per coin, in sales of at most 9.80 USD.
-pub fn sell_through_paypal(pool: &mut Books) {
+pub fn sell_through_paypal(pool: &mut TestLedger) {
     let mut settings = pool.view().settings().unwrap().unwrap();
     let terms = settings.gateway.as_mut().unwrap();
     (terms.max_minor, terms.first_max_minor) = (980, 980);
-    pool.done(change_settings(settings));
-    pool.done(sample_price("USD", 1_000_000_000, pool.now_ms));
+    pool.apply_ok(change_settings(settings));
+    pool.apply_ok(sample_price("USD", 1_000_000_000, pool.now_ms));
     pool.log_in("seller");
-    pool.done(sample_destination("seller", "a", Provider::Paypal, 7));
+    pool.apply_ok(sample_destination("seller", "a", Provider::Paypal, 7));
     if pool.view().finalized_version().unwrap().version >= ACCESS_VERSION {
-        pool.done(sign_destination("a", 7));
+        pool.apply_ok(sign_destination("a", 7));
     }
-    pool.pass(DELAY_MS);
+    pool.advance(DELAY_MS);
 }
 
 /// Reserves a payout, and returns its ID and whether it needs approval.
-pub fn reserve(pool: &mut Books, miner: &str, debit_atomic: u64) -> (u64, bool) {
+pub fn reserve(pool: &mut TestLedger, miner: &str, debit_atomic: u64) -> (u64, bool) {
     let is_free = |id: &u64| pool.view().payout(*id).unwrap().is_none();
     let payout_id = (1..1_000).find(is_free).unwrap();
     let payees =
@@ -78,7 +78,7 @@ pub fn reserve(pool: &mut Books, miner: &str, debit_atomic: u64) -> (u64, bool) 
     let settings = pool.view().settings().unwrap().unwrap();
     let view = pool.view();
     let simulated = view.payout_needs_approval(&settings, &payees, pool.now_ms);
-    pool.done(Body::ReservePayout(ReservePayout {
+    pool.apply_ok(Body::ReservePayout(ReservePayout {
         payout_id,
         nonce: payout_id,
         payees,
@@ -95,9 +95,9 @@ pub fn approve(payout_id: u64) -> Body {
     Body::ApprovePayout(ApprovePayout { payout_id, reason })
 }
 
-fn send(pool: &mut Books, payout_id: u64) {
-    pool.done(sign_payout(payout_id));
-    pool.done(Body::ConfirmPayout(ConfirmPayout {
+fn send(pool: &mut TestLedger, payout_id: u64) {
+    pool.apply_ok(sign_payout(payout_id));
+    pool.apply_ok(Body::ConfirmPayout(ConfirmPayout {
         payout_id,
         tx_hash: vec![payout_id as u8; 32],
         block_hash: vec![9; 32],
@@ -105,40 +105,40 @@ fn send(pool: &mut Books, payout_id: u64) {
     }));
 }
 
-fn cancel(pool: &mut Books, payout_id: u64) {
+fn cancel(pool: &mut TestLedger, payout_id: u64) {
     let release = ReleasePayout { payout_id, term: 1, reason: "test".into(), is_manual: true };
     by_owner(pool, Body::ReleasePayout(release));
 }
 
 /// Sends a payout and returns `true`, unless it needs approval, in which case the owner cancels it.
-fn is_paid(pool: &mut Books, miner: &str, amount_atomic: u64) -> bool {
-    let (payout_id, waits) = reserve(pool, miner, amount_atomic);
-    match waits {
+fn is_paid(pool: &mut TestLedger, miner: &str, amount_atomic: u64) -> bool {
+    let (payout_id, needs_approval) = reserve(pool, miner, amount_atomic);
+    match needs_approval {
         true => cancel(pool, payout_id),
         false => send(pool, payout_id),
     }
-    !waits
+    !needs_approval
 }
 
 /// Completes a sale from `a` and returns `true`, unless it needs approval, in which case the owner
 /// rejects it.
-fn is_sold(pool: &mut Books) -> bool {
+fn is_sold(pool: &mut TestLedger) -> bool {
     let id = pool.view().next_sale_id().unwrap();
-    pool.done(reserve_sale(id, "a"));
-    let waits = awaits_approval(&pool.view().sale(id).unwrap().unwrap());
-    if waits {
+    pool.apply_ok(reserve_sale(id, "a"));
+    let needs_approval = awaits_approval(&pool.view().sale(id).unwrap().unwrap());
+    if needs_approval {
         by_owner(pool, resolve_sale(id, SaleState::Reserved, SaleState::Returned));
     } else {
-        pool.done(attempt_sale(id, 1));
-        pool.done(note_sale(id, SaleResult::Paid));
+        pool.apply_ok(attempt_sale(id, 1));
+        pool.apply_ok(note_sale(id, SaleResult::Paid));
     }
-    !waits
+    !needs_approval
 }
 
 /// Attempts the given number of payouts of `LIMIT` to `miner`, and returns how many are paid
 /// without approval.
-fn payouts(pool: &mut Books, miner: &str, most: usize) -> usize {
-    (0..most).filter(|_| is_paid(pool, miner, LIMIT)).count()
+fn unapproved_payouts(pool: &mut TestLedger, miner: &str, max: usize) -> usize {
+    (0..max).filter(|_| is_paid(pool, miner, LIMIT)).count()
 }
 
 fn transfer(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
@@ -152,7 +152,7 @@ fn transfer(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body
     })
 }
 
-fn take_from_b(pool: &mut Books, to: Account) {
+fn take_from_b(pool: &mut TestLedger, to: Account) {
     by_owner(pool, transfer(Mature, to, "b", 160 * COIN));
 }
 
@@ -162,16 +162,16 @@ fn reverse(index: u64) -> Body {
 }
 
 #[test]
-fn an_owner_who_splits_a_balance_and_waits_is_paid_the_limit_a_day() {
+fn splitting_moved_funds_pays_at_most_the_limit_per_day() {
     let paid = before_and_after(|version| {
-        let mut pool = staffed(version, two_approvals());
+        let mut pool = with_operators(version, two_approvals());
         take_from_b(&mut pool, FeesPplns);
         let mut left = Vec::from_iter((0..16).map(|number| format!("own{number}")));
         for address in &left {
             by_owner(&mut pool, transfer(FeesPplns, Mature, address, LIMIT));
         }
         [30 * DAY_MS, DAY_MS - 1, 1].map(|wait_ms| {
-            pool.pass(wait_ms);
+            pool.advance(wait_ms);
             let before = left.len();
             left.retain(|address| !is_paid(&mut pool, address, LIMIT));
             before - left.len()
@@ -183,7 +183,7 @@ fn an_owner_who_splits_a_balance_and_waits_is_paid_the_limit_a_day() {
 #[test]
 fn sales_and_payouts_of_withdrawn_fees_share_the_limit() {
     let paid = before_and_after(|version| {
-        let mut pool = staffed(version, two_approvals());
+        let mut pool = with_operators(version, two_approvals());
         take_from_b(&mut pool, FeesPplns);
         let withdrawal = WithdrawFees {
             miner: "a".into(),
@@ -194,7 +194,7 @@ fn sales_and_payouts_of_withdrawn_fees_share_the_limit() {
         by_owner(&mut pool, Body::WithdrawFees(withdrawal));
         sell_through_paypal(&mut pool);
         let first_day = [is_sold(&mut pool), is_paid(&mut pool, "a", COIN)];
-        pool.pass(DAY_MS);
+        pool.advance(DAY_MS);
         (first_day, [is_sold(&mut pool), is_sold(&mut pool)])
     });
     assert_eq!(paid, [([true; 2], [true; 2]), ([true, false], [true, false])]);
@@ -202,14 +202,14 @@ fn sales_and_payouts_of_withdrawn_fees_share_the_limit() {
 
 #[test]
 fn a_reversed_debit_and_an_adopted_block_are_moved_funds() {
-    let credits: [fn(&mut Books); 2] = [
+    let credits: [fn(&mut TestLedger); 2] = [
         |pool| {
-            pool.done(transfer(Mature, FeesPplns, "b", 160 * COIN));
+            pool.apply_ok(transfer(Mature, FeesPplns, "b", 160 * COIN));
             let reversal = reverse(pool.index);
             by_owner(pool, reversal);
         },
         |pool| {
-            pool.done(Body::ReportBlock(ReportBlock {
+            pool.apply_ok(Body::ReportBlock(ReportBlock {
                 hash: vec![7; 32],
                 height: 800,
                 topoheight: 800,
@@ -225,32 +225,32 @@ fn a_reversed_debit_and_an_adopted_block_are_moved_funds() {
                 ..AdoptBlock::default()
             };
             by_owner(pool, Body::AdoptBlock(adoption));
-            pool.done(settle_block([7; 32], 50 * COIN, 800));
+            pool.apply_ok(settle_block([7; 32], 50 * COIN, 800));
         },
     ];
     for give in credits {
         let paid = before_and_after(|version| {
-            let mut pool = staffed(version, two_approvals());
+            let mut pool = with_operators(version, two_approvals());
             give(&mut pool);
-            pool.pass(DAY_MS);
-            payouts(&mut pool, "b", 4)
+            pool.advance(DAY_MS);
+            unapproved_payouts(&mut pool, "b", 4)
         });
         assert_eq!(paid, [4, 1]);
     }
 }
 
 #[test]
-fn the_coins_of_sales_that_an_owner_returns_after_payment_are_moved_funds() {
+fn paid_sales_returned_by_an_owner_count_as_moved_funds() {
     let paid = before_and_after(|version| {
-        let mut pool = staffed(version, two_approvals());
-        pool.done(credit("a", 3 * LIMIT));
+        let mut pool = with_operators(version, two_approvals());
+        pool.apply_ok(credit("a", 3 * LIMIT));
         sell_through_paypal(&mut pool);
         assert!((0..3).all(|_| is_sold(&mut pool)));
         for id in 1..=3 {
             let body = resolve_sale(id, SaleState::Paid, SaleState::Returned);
             by_owner(&mut pool, body);
         }
-        payouts(&mut pool, "a", 3)
+        unapproved_payouts(&mut pool, "a", 3)
     });
     assert_eq!(paid, [3, 1]);
 }
@@ -262,118 +262,119 @@ fn fee_recipients_inherit_their_share_of_moved_funds() {
             fee_recipients_bps: [("first".into(), 5_000), ("second".into(), 5_000)].into(),
             ..two_approvals()
         };
-        let mut pool = staffed(version, settings);
-        pool.done(credit("c", 160 * COIN));
-        pool.done(transfer(Mature, FeesPplns, "c", 160 * COIN));
+        let mut pool = with_operators(version, settings);
+        pool.apply_ok(credit("c", 160 * COIN));
+        pool.apply_ok(transfer(Mature, FeesPplns, "c", 160 * COIN));
         take_from_b(&mut pool, FeesPplns);
-        pool.pass(DAY_MS);
-        pool.done(Body::PayFeeRecipients(PayFeeRecipients {}));
-        payouts(&mut pool, "second", 4)
+        pool.advance(DAY_MS);
+        pool.apply_ok(Body::PayFeeRecipients(PayFeeRecipients {}));
+        unapproved_payouts(&mut pool, "second", 4)
     });
     assert_eq!(paid, [4, 1]);
 }
 
 #[test]
-fn a_bonus_that_an_owner_funds_or_narrows_with_a_hold_is_moved_funds() {
-    let paid = |version, influence: fn(&mut Books)| {
+fn bonus_funded_or_narrowed_by_an_owner_counts_as_moved_funds() {
+    let paid = |version, influence: fn(&mut TestLedger)| {
         let incentives = Incentives { bonus: Some(BonusRules::default()), ..Incentives::default() };
         let settings = Settings { incentives: Some(incentives.into()), ..two_approvals() };
-        let mut pool = staffed(version, settings);
+        let mut pool = with_operators(version, settings);
         influence(&mut pool);
         for _ in 0..16 {
             pool.work("own", &["w"]);
             pool.work("b", &["w"]);
-            pool.pass(DAY_MS);
+            pool.advance(DAY_MS);
             for _ in 0..8 {
                 pool.run(Body::CreditMiners(CreditMiners {}));
             }
         }
-        payouts(&mut pool, "own", 4)
+        unapproved_payouts(&mut pool, "own", 4)
     };
-    let funded: fn(&mut Books) = |pool| take_from_b(pool, Bonus);
-    let narrowed: fn(&mut Books) = |pool| {
-        pool.done(move_funds(Deposits, Bonus, 160 * COIN));
+    let funded: fn(&mut TestLedger) = |pool| take_from_b(pool, Bonus);
+    let narrowed: fn(&mut TestLedger) = |pool| {
+        pool.apply_ok(move_funds(Deposits, Bonus, 160 * COIN));
         by_owner(pool, hold("b", true));
     };
     for influence in [funded, narrowed] {
         assert_eq!(before_and_after(|version| paid(version, influence)), [4, 1]);
     }
-    let ordinary: fn(&mut Books) = |pool| pool.done(move_funds(Deposits, Bonus, 160 * COIN));
+    let ordinary: fn(&mut TestLedger) =
+        |pool| pool.apply_ok(move_funds(Deposits, Bonus, 160 * COIN));
     assert_eq!(paid(ACCESS_VERSION, ordinary), 4);
 }
 
 #[test]
 fn delaying_a_payout_or_crediting_during_one_gains_nothing() {
-    let mut pool = staffed(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
     let (earned, _) = reserve(&mut pool, "b", LIMIT);
     by_owner(&mut pool, transfer(Deposits, Mature, "b", 2 * LIMIT));
     send(&mut pool, earned);
-    pool.pass(DAY_MS);
-    let (delayed, waits) = reserve(&mut pool, "b", LIMIT);
-    assert!(!waits);
-    pool.pass(3 * DAY_MS);
+    pool.advance(DAY_MS);
+    let (delayed, needs_approval) = reserve(&mut pool, "b", LIMIT);
+    assert!(!needs_approval);
+    pool.advance(3 * DAY_MS);
     send(&mut pool, delayed);
     assert!(!is_paid(&mut pool, "b", LIMIT));
 }
 
 #[test]
-fn earnings_do_not_count_and_an_approval_ends_the_mark_without_renewing_the_limit() {
-    let mut pool = staffed(ACCESS_VERSION, two_approvals());
-    pool.done(credit("c", 2 * LIMIT));
+fn earnings_are_exempt_and_approval_does_not_reset_the_limit() {
+    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    pool.apply_ok(credit("c", 2 * LIMIT));
     by_owner(&mut pool, transfer(Deposits, Mature, "c", LIMIT));
     by_owner(&mut pool, transfer(Deposits, Mature, "own", 2 * LIMIT));
-    pool.pass(DAY_MS);
-    assert_eq!(payouts(&mut pool, "own", 2), 1);
-    assert_eq!(payouts(&mut pool, "b", 3), 3);
+    pool.advance(DAY_MS);
+    assert_eq!(unapproved_payouts(&mut pool, "own", 2), 1);
+    assert_eq!(unapproved_payouts(&mut pool, "b", 3), 3);
 
-    let (payout_id, waits) = reserve(&mut pool, "c", LIMIT);
-    assert!(waits);
+    let (payout_id, needs_approval) = reserve(&mut pool, "c", LIMIT);
+    assert!(needs_approval);
     by_owner(&mut pool, approve(payout_id));
-    pool.refused(sign_payout(payout_id), Rejection::NotApproved(payout_id));
+    pool.assert_rejected(sign_payout(payout_id), Rejection::NotApproved(payout_id));
     assert_eq!(act(&mut pool, 11, approve(payout_id)), Outcome::Done);
     send(&mut pool, payout_id);
-    assert_eq!(payouts(&mut pool, "c", 2), 2);
-    assert_eq!(payouts(&mut pool, "own", 1), 0);
+    assert_eq!(unapproved_payouts(&mut pool, "c", 2), 2);
+    assert_eq!(unapproved_payouts(&mut pool, "own", 1), 0);
 }
 
 #[test]
 fn small_reversed_and_cancelled_corrections_need_no_approval() {
-    let mut pool = staffed(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
     by_owner(&mut pool, transfer(Deposits, Mature, "b", 100 * COIN));
     let reversal = reverse(pool.index);
     by_owner(&mut pool, reversal);
     by_owner(&mut pool, transfer(Deposits, Mature, "b", 6 * COIN));
-    pool.pass(DAY_MS);
+    pool.advance(DAY_MS);
     let (payout_id, _) = reserve(&mut pool, "b", LIMIT);
     cancel(&mut pool, payout_id);
-    assert_eq!(payouts(&mut pool, "b", 5), 5);
+    assert_eq!(unapproved_payouts(&mut pool, "b", 5), 5);
 }
 
 #[test]
-fn nothing_is_marked_on_the_admin_socket_or_with_one_approval() {
-    let mut pool = staffed(ACCESS_VERSION, two_approvals());
-    assert_eq!(payouts(&mut pool, "b", 3), 3);
-    pool.done(change_settings(Settings { payout_two_approvals: false, ..two_approvals() }));
+fn moves_via_admin_socket_or_with_one_approval_are_not_tracked() {
+    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    assert_eq!(unapproved_payouts(&mut pool, "b", 3), 3);
+    pool.apply_ok(change_settings(Settings { payout_two_approvals: false, ..two_approvals() }));
     by_owner(&mut pool, transfer(Deposits, Mature, "c", 3 * LIMIT));
-    pool.done(change_settings(two_approvals()));
-    pool.pass(DAY_MS);
-    assert_eq!(payouts(&mut pool, "c", 3), 3);
+    pool.apply_ok(change_settings(two_approvals()));
+    pool.advance(DAY_MS);
+    assert_eq!(unapproved_payouts(&mut pool, "c", 3), 3);
 }
 
 #[test]
 fn a_miner_is_notified_of_a_debit_and_of_a_reversed_credit() {
     let debits = before_and_after(|version| {
-        let mut pool = staffed(version, two_approvals());
-        pool.done(credit("a", 5 * COIN));
+        let mut pool = with_operators(version, two_approvals());
+        pool.apply_ok(credit("a", 5 * COIN));
         let reversal = reverse(pool.index);
         by_owner(&mut pool, transfer(Mature, FeesPplns, "a", 2 * COIN));
-        pool.done(credit("a", 2 * COIN));
-        pool.done(reversal);
+        pool.apply_ok(credit("a", 2 * COIN));
+        pool.apply_ok(reversal);
         pool.sweep();
-        let notices = pool.notices().into_iter().rev();
-        let facts = notices.flat_map(|notice| notice.facts);
-        let debits = facts.filter(|fact| fact.security() == SecurityEvent::BalanceDebited);
-        Vec::from_iter(debits.map(|fact| (fact.miner, fact.amount_atomic / COIN)))
+        let notifications = pool.notifications().into_iter().rev();
+        let events = notifications.flat_map(|notification| notification.facts);
+        let debits = events.filter(|event| event.security() == SecurityEvent::BalanceDebited);
+        Vec::from_iter(debits.map(|event| (event.miner, event.amount_atomic / COIN)))
     });
     let expected = vec![("a".to_owned(), 2), ("a".to_owned(), 5)];
     assert_eq!(debits, [vec![], expected]);

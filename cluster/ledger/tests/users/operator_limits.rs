@@ -2,10 +2,10 @@
 
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::sales::NoSale;
+use raftpool_ledger::sales::SaleBlocker;
 use raftpool_ledger::users::DELAY_MS;
 
-use super::books::*;
+use super::fixture::*;
 use super::moved_funds::*;
 use super::sales::credit;
 
@@ -15,7 +15,7 @@ fn terms(settings: &mut Settings) -> &mut GatewaySettings {
     settings.gateway.as_mut().unwrap()
 }
 
-fn edited(pool: &Books, edit: Edit) -> Body {
+fn edited(pool: &TestLedger, edit: Edit) -> Body {
     let mut settings = pool.view().settings().unwrap().unwrap();
     edit(&mut settings);
     change_settings(settings)
@@ -26,14 +26,14 @@ fn limited() -> Settings {
 }
 
 /// Returns a pool in which only the second coin requires two approvals.
-fn with_strict_second_coin(version: u32) -> Books {
-    let mut pool = staffed(version, sample_settings());
+fn with_strict_second_coin(version: u32) -> TestLedger {
+    let mut pool = with_operators(version, sample_settings());
     let settings = Settings {
         payout_approval_above_atomic: Some(0),
         payout_two_approvals: true,
         ..sample_coin_settings()
     };
-    pool.done(add_coin(sample_coin(), settings));
+    pool.apply_ok(add_coin(sample_coin(), settings));
     pool
 }
 
@@ -59,10 +59,10 @@ fn limits_fees_and_incentives_are_relaxed_only_on_the_admin_socket() {
     ];
     for (name, edit) in edits {
         let rejected = before_and_after(|version| {
-            let mut pool = staffed(version, limited());
+            let mut pool = with_operators(version, limited());
             let change = edited(&pool, edit);
             let outcome = act(&mut pool, 10, change.clone());
-            pool.done(change);
+            pool.apply_ok(change);
             match outcome {
                 Outcome::Done => None,
                 Outcome::Rejected(Rejection::Invalid { field, .. }) => Some(field),
@@ -72,7 +72,7 @@ fn limits_fees_and_incentives_are_relaxed_only_on_the_admin_socket() {
         assert_eq!(rejected, [None, Some(name)]);
 
         let one_approval = Settings { payout_two_approvals: false, ..limited() };
-        let mut pool = staffed(ACCESS_VERSION, one_approval);
+        let mut pool = with_operators(ACCESS_VERSION, one_approval);
         let change = edited(&pool, edit);
         by_owner(&mut pool, change);
     }
@@ -87,7 +87,7 @@ fn an_owner_can_still_tighten_limits_and_lower_fees() {
         |it| it.gateway = None,
         |it| it.set_operator_second_factor(SecondFactorRule::Required),
     ];
-    let mut pool = staffed(ACCESS_VERSION, limited());
+    let mut pool = with_operators(ACCESS_VERSION, limited());
     for edit in edits {
         let change = edited(&pool, edit);
         by_owner(&mut pool, change);
@@ -95,9 +95,9 @@ fn an_owner_can_still_tighten_limits_and_lower_fees() {
 }
 
 #[test]
-fn an_approver_whom_an_owner_appoints_counts_only_when_the_admin_socket_confirms_it() {
+fn appointed_approver_needs_confirmation_on_the_admin_socket() {
     let promotion = || manage_user(12, Action::SetRole(Role::Cashier.into()));
-    let invite = |pool: &mut Books| {
+    let invite = |pool: &mut TestLedger| {
         let invitation = ChangeInvitation {
             name: "double".into(),
             hash: vec![1; 32],
@@ -105,29 +105,29 @@ fn an_approver_whom_an_owner_appoints_counts_only_when_the_admin_socket_confirms
             reason: "test".into(),
         };
         by_owner(pool, Body::ChangeInvitation(invitation));
-        pool.done(Body::AcceptInvitation(AcceptInvitation {
+        pool.apply_ok(Body::AcceptInvitation(AcceptInvitation {
             hash: vec![1; 32],
             user_id: 12,
             sealed_password: b"\0\0\0\x01double".to_vec(),
         }));
     };
-    let promote = |pool: &mut Books| {
-        pool.join(12);
+    let promote = |pool: &mut TestLedger| {
+        pool.register(12);
         by_owner(pool, promotion());
     };
-    let appointments: [&dyn Fn(&mut Books); 2] = [&invite, &promote];
+    let appointments: [&dyn Fn(&mut TestLedger); 2] = [&invite, &promote];
     for appoint in appointments {
         let outcomes = before_and_after(|version| {
-            let mut pool = staffed(version, two_approvals());
+            let mut pool = with_operators(version, two_approvals());
             appoint(&mut pool);
-            pool.pass(30 * DAY_MS);
+            pool.advance(30 * DAY_MS);
             by_owner(&mut pool, promotion());
             let (payout_id, _) = reserve(&mut pool, "b", 160 * COIN);
             by_owner(&mut pool, approve(payout_id));
             let outcome = act(&mut pool, 12, approve(payout_id));
-            pool.done(promotion());
+            pool.apply_ok(promotion());
             assert_eq!(act(&mut pool, 12, approve(payout_id)), Outcome::Done);
-            pool.done(sign_payout(payout_id));
+            pool.apply_ok(sign_payout(payout_id));
             outcome
         });
         let unconfirmed = Outcome::Rejected(ApproverNotConfirmed.into());
@@ -143,32 +143,32 @@ fn two_approvals_in_any_coin_protect_roles_and_the_2fa_rule() {
     });
     assert_ne!(act(&mut pool, 10, optional), Outcome::Done);
     by_owner(&mut pool, manage_user(1, Action::SetRole(Role::Cashier.into())));
-    pool.pass(DELAY_MS);
+    pool.advance(DELAY_MS);
     pool.coin = SAMPLE_COIN;
     pool.reserve(1);
     let unconfirmed = Outcome::Rejected(ApproverNotConfirmed.into());
     assert_eq!(act(&mut pool, 1, approve(1)), unconfirmed);
 }
 
-fn requiring_2fa(version: u32) -> Books {
+fn requiring_2fa(version: u32) -> TestLedger {
     let settings =
         Settings { operator_second_factor: SecondFactorRule::Required.into(), ..two_approvals() };
-    let mut pool = staffed(version, settings);
-    pool.done(log_in(10, CredentialKind::PanelSession, "ann"));
+    let mut pool = with_operators(version, settings);
+    pool.apply_ok(log_in(10, CredentialKind::PanelSession, "ann"));
     pool.author = "ann".into();
     pool
 }
 
 #[test]
-fn an_operators_first_2fa_method_unlocks_the_panel_after_a_delay_or_a_confirmation() {
+fn first_2fa_method_unlocks_the_panel_after_delay_or_confirmation() {
     let with_new_factor = |version| {
         let mut pool = requiring_2fa(version);
-        pool.done(manage_user(1, Action::SetRole(Role::Viewer.into())));
+        pool.apply_ok(manage_user(1, Action::SetRole(Role::Viewer.into())));
         let totp = SetTotp { sealed_secret: b"secret".into(), ..SetTotp::default() };
-        pool.done(as_user("ann", Change::SetTotp(totp)));
+        pool.apply_ok(as_user("ann", Change::SetTotp(totp)));
         pool
     };
-    let hold_b = |pool: &mut Books| {
+    let hold_b = |pool: &mut TestLedger| {
         let session = format!("panel {}", pool.index);
         let proof = Proof {
             secrets_version: pool.view().user(10).unwrap().unwrap().secrets_version,
@@ -176,7 +176,7 @@ fn an_operators_first_2fa_method_unlocks_the_panel_after_a_delay_or_a_confirmati
             totp_step: pool.index,
             ..Proof::default()
         };
-        pool.done(Body::LogIn(LogIn {
+        pool.apply_ok(Body::LogIn(LogIn {
             user_id: 10,
             proof: Some(proof),
             session: Some(sample_credential(CredentialKind::PanelSession, &session)),
@@ -188,14 +188,14 @@ fn an_operators_first_2fa_method_unlocks_the_panel_after_a_delay_or_a_confirmati
     assert_eq!(at_once, [Outcome::Done, pending()]);
 
     let mut pool = with_new_factor(ACCESS_VERSION);
-    let warnings = pool.warnings(1, pool.now_ms);
+    let warnings = pool.security_events(1, pool.now_ms);
     assert_eq!(warnings, [SecurityEvent::OperatorFactorAdded]);
     let mut confirmed = pool.clone();
-    confirmed.done(manage_user(10, Action::SetRole(Role::Owner.into())));
+    confirmed.apply_ok(manage_user(10, Action::SetRole(Role::Owner.into())));
     assert_eq!(hold_b(&mut confirmed), Outcome::Done);
-    pool.pass(DELAY_MS - 1);
+    pool.advance(DELAY_MS - 1);
     assert_eq!(hold_b(&mut pool), pending());
-    pool.pass(1);
+    pool.advance(1);
     assert_eq!(hold_b(&mut pool), Outcome::Done);
 }
 
@@ -204,9 +204,9 @@ fn pausing_a_gateway_needs_no_2fa_but_resuming_it_does() {
     let pause = |paused| as_operator("ann", pause_gateway(Provider::Paypal, paused));
     let paused = before_and_after(|version| {
         let mut pool = requiring_2fa(version);
-        pool.refused(pause(false), OperatorFactorNeeded);
-        pool.pass(10 * MINUTE_MS);
-        pool.is_done(pause(true))
+        pool.assert_rejected(pause(false), OperatorFactorNeeded);
+        pool.advance(10 * MINUTE_MS);
+        pool.try_apply(pause(true))
     });
     assert_eq!(paused, [false, true]);
 }
@@ -214,12 +214,12 @@ fn pausing_a_gateway_needs_no_2fa_but_resuming_it_does() {
 #[test]
 fn a_gateway_is_paused_for_every_coin_and_resumed_for_one() {
     let paused = before_and_after(|version| {
-        let mut pool = staffed(version, two_approvals());
+        let mut pool = with_operators(version, two_approvals());
         let settings =
             Settings { gateway: Some(sample_gateway().into()), ..sample_coin_settings() };
-        pool.done(add_coin(sample_coin(), settings));
+        pool.apply_ok(add_coin(sample_coin(), settings));
         [true, false].map(|paused| {
-            pool.done(pause_gateway(Provider::Paypal, paused));
+            pool.apply_ok(pause_gateway(Provider::Paypal, paused));
             [CoinId::DEFAULT, SAMPLE_COIN].map(|coin| {
                 let view = pool.view();
                 let gateway = view.in_coin(coin, |view| view.gateway(Provider::Paypal));
@@ -232,34 +232,34 @@ fn a_gateway_is_paused_for_every_coin_and_resumed_for_one() {
 }
 
 #[test]
-fn worse_terms_are_announced_48_hours_before_a_balance_is_sold_on_them() {
+fn worse_sale_terms_are_announced_48_hours_in_advance() {
     let selling = |version, edits: &[Edit]| {
-        let mut pool = staffed(version, two_approvals());
-        pool.done(credit("a", LIMIT));
+        let mut pool = with_operators(version, two_approvals());
+        pool.apply_ok(credit("a", LIMIT));
         sell_through_paypal(&mut pool);
         let original = pool.view().settings().unwrap().unwrap();
         for edit in edits {
             let mut settings = original.clone();
             edit(&mut settings);
-            pool.done(change_settings(settings));
+            pool.apply_ok(change_settings(settings));
         }
         pool
     };
-    let obstacle = |pool: &Books| pool.view().sale_quote("a", pool.now_ms).unwrap().err();
+    let sale_blocker = |pool: &TestLedger| pool.view().sale_quote("a", pool.now_ms).unwrap().err();
     let harsh: Edit = |it| terms(it).fee_minor = 390;
     let remove: Edit = |it| it.gateway = None;
     for edits in [&[harsh][..], &[remove, harsh]] {
-        let at_once = before_and_after(|version| obstacle(&selling(version, edits)));
-        assert_eq!(at_once, [None, Some(NoSale::Waiting)]);
+        let at_once = before_and_after(|version| sale_blocker(&selling(version, edits)));
+        assert_eq!(at_once, [None, Some(SaleBlocker::Waiting)]);
         let mut pool = selling(ACCESS_VERSION, edits);
-        let warnings = pool.warnings(1, pool.now_ms);
+        let warnings = pool.security_events(1, pool.now_ms);
         assert_eq!(warnings, [SecurityEvent::SaleTermsChanged]);
-        pool.pass(DELAY_MS - 1);
-        pool.invalid(reserve_sale(1, "a"), "miner");
-        pool.pass(1);
-        pool.done(reserve_sale(1, "a"));
+        pool.advance(DELAY_MS - 1);
+        pool.assert_invalid(reserve_sale(1, "a"), "miner");
+        pool.advance(1);
+        pool.apply_ok(reserve_sale(1, "a"));
     }
     let pool = selling(ACCESS_VERSION, &[|it| terms(it).fee_minor = 0]);
-    assert_eq!(obstacle(&pool), None);
-    assert_eq!(pool.warnings(1, pool.now_ms), []);
+    assert_eq!(sale_blocker(&pool), None);
+    assert_eq!(pool.security_events(1, pool.now_ms), []);
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use prost::Message;
 use raftpool_ledger::command_name;
-use raftpool_ledger::operators::{ROLES, by_operator_seeing, role_name};
+use raftpool_ledger::operators::{ROLES, by_operator_if_unchanged, role_name};
 use raftpool_ledger::view;
 
-use super::books::*;
+use super::fixture::*;
 
 const SUPPORT: u64 = 12;
 const CASHIER: u64 = 13;
@@ -15,22 +15,22 @@ const OWNER: u64 = 14;
 
 /// Returns a ledger with one operator per role. The role's name is also the operator's name and
 /// session.
-fn staffed() -> Books {
-    let mut books = Books::new();
+fn with_operators() -> TestLedger {
+    let mut ledger = TestLedger::new();
     for (role, id) in ROLES.into_iter().zip(10..).skip(1) {
-        books.done(create_user(id, role_name(role), role));
-        books.done(log_in(id, CredentialKind::PanelSession, role_name(role)));
+        ledger.apply_ok(create_user(id, role_name(role), role));
+        ledger.apply_ok(log_in(id, CredentialKind::PanelSession, role_name(role)));
     }
-    books
+    ledger
 }
 
-fn act(books: &mut Books, operator: &str, body: Body) -> Outcome {
-    books.author = operator.into();
-    books.run(as_operator(operator, body))
+fn act(ledger: &mut TestLedger, operator: &str, body: Body) -> Outcome {
+    ledger.author = operator.into();
+    ledger.run(as_operator(operator, body))
 }
 
-fn no(why: impl Into<Rejection>) -> Outcome {
-    Outcome::Rejected(why.into())
+fn rejected(reason: impl Into<Rejection>) -> Outcome {
+    Outcome::Rejected(reason.into())
 }
 
 fn set_role(id: u64, role: Role) -> Body {
@@ -43,14 +43,14 @@ fn approve() -> Body {
 
 /// Returns commands with the minimum role that they require: every command with empty fields, plus
 /// the variants whose role depends on a field.
-fn table() -> Vec<(Body, Option<Role>)> {
+fn role_table() -> Vec<(Body, Option<Role>)> {
     let (support, cashier, owner) = (Some(Role::Support), Some(Role::Cashier), Some(Role::Owner));
     let empty = (10..256).filter_map(|tag| {
         let mut bytes = Vec::new();
         prost::encoding::message::encode(tag, &(), &mut bytes);
         Command::decode(&bytes[..]).unwrap().body
     });
-    let mut table = Vec::from_iter(empty.map(|body| match command_name(&body) {
+    let mut role_table = Vec::from_iter(empty.map(|body| match command_name(&body) {
         "hold_address" | "ban_worker" | "lift_ban" | "revoke_token" => (body, support),
         "impose_ban" | "lift_broad_ban" => (body, support),
         "approve_payout" | "reject_payout" | "release_payout" | "pause_payouts" => (body, cashier),
@@ -71,7 +71,7 @@ fn table() -> Vec<(Body, Option<Role>)> {
         Body::PausePayouts(pause)
     };
     let confirmed = SettleBlock { reason: "test".into(), ..SettleBlock::default() };
-    table.extend([
+    role_table.extend([
         (pause(|_| ()), support),
         (pause(|pause| pause.until_reconciled = true), None),
         (pause(|pause| pause.unexplained_nonce = 1), None),
@@ -89,69 +89,73 @@ fn table() -> Vec<(Body, Option<Role>)> {
         (set_role(1, Role::Viewer), owner),
         (manage_user(1, Action::SetPassword(vec![1])), None),
     ]);
-    table
+    role_table
 }
 
 #[test]
-fn each_role_gives_the_commands_of_the_table_and_no_others() {
-    let (books, table) = (staffed(), table());
+fn each_role_is_permitted_exactly_the_listed_commands() {
+    let (ledger, table) = (with_operators(), role_table());
     let names = BTreeSet::from_iter(table.iter().map(|(body, _)| command_name(body)));
     assert_eq!(names, COMMAND_NAMES.iter().copied().collect());
-    for (body, least) in table {
+    for (body, min_role) in table {
         for role in &ROLES[1..] {
-            let refusal = match act(&mut books.clone(), role_name(*role), body.clone()) {
-                Outcome::Rejected(Rejection::User(refusal)) => Some(refusal),
+            let rejection = match act(&mut ledger.clone(), role_name(*role), body.clone()) {
+                Outcome::Rejected(Rejection::User(rejection)) => Some(rejection),
                 _ => None,
             };
-            let wanted = least
-                .map_or(Some(SocketOnly), |least| (*role < least).then_some(RoleNeeded(least)));
-            assert_eq!(refusal, wanted, "{role:?}: {body:?}");
+            let expected = min_role.map_or(Some(SocketOnly), |min_role| {
+                (*role < min_role).then_some(RoleNeeded(min_role))
+            });
+            assert_eq!(rejection, expected, "{role:?}: {body:?}");
         }
     }
 }
 
 #[test]
-fn a_session_or_role_that_ended_between_click_and_log_lets_nothing_through() {
-    for (between, why) in [
-        (manage_user(SUPPORT, Action::EndCredentials(true)), SessionOver),
-        (manage_user(SUPPORT, Action::Suspend(true)), SessionOver),
-        (set_role(SUPPORT, Role::None), SessionOver),
+fn command_is_denied_if_session_or_role_ends_before_it_is_applied() {
+    for (between, reason) in [
+        (manage_user(SUPPORT, Action::EndCredentials(true)), SessionExpired),
+        (manage_user(SUPPORT, Action::Suspend(true)), SessionExpired),
+        (set_role(SUPPORT, Role::None), SessionExpired),
         (set_role(SUPPORT, Role::Viewer), RoleNeeded(Role::Support)),
     ] {
-        let mut books = staffed();
-        assert_eq!(act(&mut books, "support", hold("a", true)), Outcome::Done);
-        books.done(between);
-        assert_eq!(act(&mut books, "support", hold("b", true)), no(why));
+        let mut ledger = with_operators();
+        assert_eq!(act(&mut ledger, "support", hold("a", true)), Outcome::Done);
+        ledger.apply_ok(between);
+        assert_eq!(act(&mut ledger, "support", hold("b", true)), rejected(reason));
     }
 }
 
 #[test]
-fn the_panel_takes_its_own_session_a_recent_proof_and_the_true_author() {
-    let mut books = staffed();
-    books.refused(log_in(1, CredentialKind::PanelSession, "t"), RoleNeeded(Role::Viewer));
-    books.invalid(as_operator("owner", hold("a", true)), "author");
-    books.author = "owner".into();
-    books.done(log_in(OWNER, CredentialKind::Session, "public"));
-    books.refused(as_operator("public", hold("a", true)), SessionOver);
-    books.now_ms += 5 * MINUTE_MS + 1;
-    books.refused(as_operator("owner", hold("a", true)), StepUpNeeded);
-    books.now_ms += 12 * HOUR_MS;
-    books.refused(as_operator("owner", hold("a", true)), SessionOver);
+fn panel_requires_panel_session_recent_proof_and_matching_author() {
+    let mut ledger = with_operators();
+    ledger.assert_rejected(log_in(1, CredentialKind::PanelSession, "t"), RoleNeeded(Role::Viewer));
+    ledger.assert_invalid(as_operator("owner", hold("a", true)), "author");
+    ledger.author = "owner".into();
+    ledger.apply_ok(log_in(OWNER, CredentialKind::Session, "public"));
+    ledger.assert_rejected(as_operator("public", hold("a", true)), SessionExpired);
+    ledger.now_ms += 5 * MINUTE_MS + 1;
+    ledger.assert_rejected(as_operator("owner", hold("a", true)), StepUpNeeded);
+    ledger.now_ms += 12 * HOUR_MS;
+    ledger.assert_rejected(as_operator("owner", hold("a", true)), SessionExpired);
 }
 
 #[test]
-fn what_operators_do_is_kept_with_their_name_and_a_plain_reason() {
-    let mut books = staffed();
+fn operator_actions_are_audited_with_name_and_sanitized_reason() {
+    let mut ledger = with_operators();
     let ban = BanWorker {
         miner: "a".into(),
         worker: "w".into(),
         reason: "two\nlines".into(),
         until_ms: 2 * DAY_MS,
     };
-    act(&mut books, "support", Body::BanWorker(ban));
-    act(&mut books, "owner", set_role(1, Role::Viewer));
-    books.invalid(as_operator("owner", Body::PausePayouts(PausePayouts::default())), "reason");
-    let audits = books.view().audits(None, 2).unwrap();
+    act(&mut ledger, "support", Body::BanWorker(ban));
+    act(&mut ledger, "owner", set_role(1, Role::Viewer));
+    ledger.assert_invalid(
+        as_operator("owner", Body::PausePayouts(PausePayouts::default())),
+        "reason",
+    );
+    let audits = ledger.view().audits(None, 2).unwrap();
     assert_eq!([&audits[1].author, &audits[1].reason], ["support", "two lines"]);
     let managed = view::UserManaged {
         user_id: 1,
@@ -163,66 +167,66 @@ fn what_operators_do_is_kept_with_their_name_and_a_plain_reason() {
 }
 
 #[test]
-fn settings_are_changed_only_from_what_the_operator_saw() {
-    let mut books = staffed();
-    books.author = "owner".into();
+fn settings_change_based_on_stale_settings_is_rejected() {
+    let mut ledger = with_operators();
+    ledger.author = "owner".into();
     let to = |solo_fee_bps| {
-        by_operator_seeing(
+        by_operator_if_unchanged(
             &hash("owner"),
             sample_settings(),
             change_settings(Settings { solo_fee_bps, ..sample_settings() }),
         )
     };
-    books.done(to(1));
-    books.invalid(to(2), "settings");
+    ledger.apply_ok(to(1));
+    ledger.assert_invalid(to(2), "settings");
 }
 
 #[test]
-fn only_an_owner_manages_operators_and_never_itself() {
-    let mut books = staffed();
+fn only_owners_manage_operators_and_never_their_own_account() {
+    let mut ledger = with_operators();
     let strip = || manage_user(CASHIER, Action::RemoveFactors(true));
-    assert_eq!(act(&mut books, "support", strip()), no(RoleNeeded(Role::Owner)));
-    assert_eq!(act(&mut books, "owner", strip()), Outcome::Done);
-    books.done(set_role(CASHIER, Role::Owner));
-    assert_eq!(act(&mut books, "owner", set_role(OWNER, Role::Viewer)), no(OwnAccount));
+    assert_eq!(act(&mut ledger, "support", strip()), rejected(RoleNeeded(Role::Owner)));
+    assert_eq!(act(&mut ledger, "owner", strip()), Outcome::Done);
+    ledger.apply_ok(set_role(CASHIER, Role::Owner));
+    assert_eq!(act(&mut ledger, "owner", set_role(OWNER, Role::Viewer)), rejected(OwnAccount));
 }
 
 #[test]
-fn the_last_owner_stays() {
-    for way in [
+fn last_owner_cannot_be_removed() {
+    for removal in [
         set_role(OWNER, Role::Cashier),
         manage_user(OWNER, Action::Suspend(true)),
         manage_user(OWNER, Action::Delete(true)),
     ] {
-        let mut books = staffed();
-        books.done(set_role(1, Role::Owner));
-        books.done(manage_user(1, Action::Suspend(true)));
-        books.refused(way.clone(), LastOwner);
-        books.done(manage_user(1, Action::Activate(true)));
-        books.done(way);
+        let mut ledger = with_operators();
+        ledger.apply_ok(set_role(1, Role::Owner));
+        ledger.apply_ok(manage_user(1, Action::Suspend(true)));
+        ledger.assert_rejected(removal.clone(), LastOwner);
+        ledger.apply_ok(manage_user(1, Action::Activate(true)));
+        ledger.apply_ok(removal);
     }
 }
 
 #[test]
-fn a_payout_that_wants_two_approvals_is_signed_only_after_those_of_two_operators() {
-    let mut books = staffed();
-    books.done(change_settings(Settings {
+fn two_approvals_must_come_from_different_operators() {
+    let mut ledger = with_operators();
+    ledger.apply_ok(change_settings(Settings {
         payout_approval_above_atomic: Some(0),
         payout_two_approvals: true,
         ..sample_settings()
     }));
-    books.reserve(1);
+    ledger.reserve(1);
     // The settings at the time of the reservation apply.
-    books.done(change_settings(sample_settings()));
-    assert_eq!(act(&mut books, "cashier", approve()), Outcome::Done);
-    assert_eq!(act(&mut books, "cashier", approve()), no(ApprovedBefore));
-    books.author = "Cashier ".into();
-    books.refused(approve(), ApprovedBefore);
-    books.refused(sign_payout(1), Rejection::NotApproved(1));
-    assert!(books.view().payout(1).unwrap().unwrap().awaits_approval());
-    assert_eq!(act(&mut books, "owner", approve()), Outcome::Done);
-    books.done(sign_payout(1));
-    let payout = books.view().payout(1).unwrap().unwrap();
+    ledger.apply_ok(change_settings(sample_settings()));
+    assert_eq!(act(&mut ledger, "cashier", approve()), Outcome::Done);
+    assert_eq!(act(&mut ledger, "cashier", approve()), rejected(AlreadyApproved));
+    ledger.author = "Cashier ".into();
+    ledger.assert_rejected(approve(), AlreadyApproved);
+    ledger.assert_rejected(sign_payout(1), Rejection::NotApproved(1));
+    assert!(ledger.view().payout(1).unwrap().unwrap().awaits_approval());
+    assert_eq!(act(&mut ledger, "owner", approve()), Outcome::Done);
+    ledger.apply_ok(sign_payout(1));
+    let payout = ledger.view().payout(1).unwrap().unwrap();
     let authors = [payout.first_approval, payout.approval].map(|each| each.unwrap().author);
     assert_eq!(authors, ["cashier", "owner"]);
 }

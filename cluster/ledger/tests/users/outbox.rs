@@ -1,50 +1,50 @@
 //! Tests of the notification outbox: queuing, batching, delivery and expiry.
 
 use prost::Message;
-use raftpool_ledger::notices::NOTICES_MAX;
+use raftpool_ledger::notifications::NOTIFICATIONS_MAX;
 
-use super::books::*;
+use super::fixture::*;
 
-fn due(books: &Books) -> Vec<Notice> {
-    books.view().due_notices(books.now_ms, 999).unwrap()
+fn due(ledger: &TestLedger) -> Vec<Notice> {
+    ledger.view().due_notifications(ledger.now_ms, 999).unwrap()
 }
 
 /// Claims all due notifications, reports `delivery` for each, and returns their kinds.
-fn send(books: &mut Books, delivery: Delivery) -> Vec<NoticeKind> {
-    books.sweep();
-    let due = due(books);
-    for notice in &due {
-        books.done(claim(notice.id, 7));
-        books.done(note(notice.id, 7, delivery));
+fn send(ledger: &mut TestLedger, delivery: Delivery) -> Vec<NoticeKind> {
+    ledger.sweep();
+    let due = due(ledger);
+    for notification in &due {
+        ledger.apply_ok(claim(notification.id, 7));
+        ledger.apply_ok(note_delivery(notification.id, 7, delivery));
     }
     due.iter().map(Notice::kind).collect()
 }
 
 #[test]
-fn a_payout_is_told_once_and_those_of_the_next_hour_together() {
-    let mut books = Books::with_contact(Channel::Email);
-    for (payout_id, told) in [(1, 1), (2, 0), (3, 0)] {
-        books.reserve(payout_id);
-        books.done(sign_payout(payout_id));
+fn payout_is_notified_once_and_later_ones_are_batched_hourly() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    for (payout_id, expected) in [(1, 1), (2, 0), (3, 0)] {
+        ledger.reserve(payout_id);
+        ledger.apply_ok(sign_payout(payout_id));
         let confirm = Body::ConfirmPayout(ConfirmPayout {
             payout_id,
             tx_hash: vec![payout_id as u8; 32],
             block_hash: vec![9; 32],
             topoheight: 9,
         });
-        books.done(confirm.clone());
-        books.done(confirm);
-        assert_eq!(send(&mut books, Delivery::Sent).len(), told);
-        books.now_ms += 20 * MINUTE_MS;
+        ledger.apply_ok(confirm.clone());
+        ledger.apply_ok(confirm);
+        assert_eq!(send(&mut ledger, Delivery::Sent).len(), expected);
+        ledger.now_ms += 20 * MINUTE_MS;
     }
-    assert_eq!(send(&mut books, Delivery::Sent), [NoticeKind::PayoutSent]);
-    let amounts = Vec::from_iter(books.notices().iter().map(|each| each.amount_atomic));
+    assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::PayoutSent]);
+    let amounts = Vec::from_iter(ledger.notifications().iter().map(|each| each.amount_atomic));
     assert_eq!(amounts, [3_980, 1_990]);
 }
 
 #[test]
-fn failures_holds_and_thresholds_are_told_when_they_are_news() {
-    let mut books = Books::with_contact(Channel::Email);
+fn failures_holds_and_thresholds_are_notified_only_on_change() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
     let reason = || "test".to_owned();
     let prefer = Body::SetMinerPreferences(SetMinerPreferences {
         miner: "a".into(),
@@ -52,8 +52,8 @@ fn failures_holds_and_thresholds_are_told_when_they_are_news() {
         scheme: 0,
         reason: reason(),
     });
-    books.reserve(1);
-    let mut signed = books.clone();
+    ledger.reserve(1);
+    let mut signed = ledger.clone();
     for (body, kind) in [
         (
             Body::RejectPayout(RejectPayout { payout_id: 1, reason: reason() }),
@@ -62,14 +62,14 @@ fn failures_holds_and_thresholds_are_told_when_they_are_news() {
         (hold("a", true), NoticeKind::PayoutHeld),
         (prefer, NoticeKind::ThresholdChanged),
     ] {
-        books.done(body.clone());
-        assert_eq!(send(&mut books, Delivery::Sent), [kind]);
-        books.run(body);
-        assert_eq!(books.sweep(), 0);
+        ledger.apply_ok(body.clone());
+        assert_eq!(send(&mut ledger, Delivery::Sent), [kind]);
+        ledger.run(body);
+        assert_eq!(ledger.sweep(), 0);
     }
-    signed.done(sign_payout(1));
-    signed.done(Body::PausePayouts(PausePayouts { paused: true, ..PausePayouts::default() }));
-    signed.done(Body::AbandonPayout(AbandonPayout {
+    signed.apply_ok(sign_payout(1));
+    signed.apply_ok(Body::PausePayouts(PausePayouts { paused: true, ..PausePayouts::default() }));
+    signed.apply_ok(Body::AbandonPayout(AbandonPayout {
         payout_id: 1,
         reason: reason(),
         keeps_nonce: false,
@@ -78,166 +78,169 @@ fn failures_holds_and_thresholds_are_told_when_they_are_news() {
 }
 
 #[test]
-fn many_followers_are_told_in_steps_and_not_by_the_command_itself() {
-    let mut books = Books::with_contact(Channel::Email);
-    books.room_for(|books, id| follow_address(&books.join(id), "a"));
+fn followers_are_notified_in_sweep_steps() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.count_until_limit(|ledger, id| follow_address(&ledger.register(id), "a"));
     for _ in 0..12 {
-        books.done(hold("a", true));
-        books.done(hold("a", false));
+        ledger.apply_ok(hold("a", true));
+        ledger.apply_ok(hold("a", false));
     }
-    assert_eq!(books.notices(), []);
-    assert_eq!(books.sweep(), 3);
-    assert_eq!(books.notices()[0].more, 2);
+    assert_eq!(ledger.notifications(), []);
+    assert_eq!(ledger.sweep(), 3);
+    assert_eq!(ledger.notifications()[0].more, 2);
 }
 
 #[test]
-fn silence_and_return_are_each_told_once_whoever_leads() {
-    let mut books = Books::with_contact(Channel::Email);
-    books.done(switch_notices("s", NoticeKind::WorkerBack, true));
+fn offline_and_online_events_are_notified_once_across_leaders() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.apply_ok(set_notifications("s", NoticeKind::WorkerBack, true));
     for (kind, reports) in [(NoticeKind::WorkerSilent, 500), (NoticeKind::WorkerBack, 0)] {
         let findings = Vec::from_iter((0..500).map(|number| finding(kind, &number.to_string())));
-        for told in [&[kind][..], &[]] {
-            books.done(raise(findings.clone()));
-            assert_eq!(send(&mut books, Delivery::Sent), told);
+        for expected in [&[kind][..], &[]] {
+            ledger.apply_ok(raise(findings.clone()));
+            assert_eq!(send(&mut ledger, Delivery::Sent), expected);
         }
-        assert_eq!(books.notices()[0].more, 490);
-        assert_eq!(books.view().reports(1).unwrap().len(), reports);
+        assert_eq!(ledger.notifications()[0].more, 490);
+        assert_eq!(ledger.view().reports(1).unwrap().len(), reports);
     }
     for deposed in
         [Body::RaiseNotices(RaiseNotices::default()), Body::ClaimNotices(ClaimNotices::default())]
     {
-        books.refused(deposed, Rejection::Fenced { proposed: 0, written: 1 });
+        ledger.assert_rejected(deposed, Rejection::Fenced { proposed: 0, written: 1 });
     }
 }
 
 #[test]
-fn a_mail_without_a_result_is_due_again_with_the_same_facts() {
-    let mut books = Books::with_contact(Channel::Email);
-    books.done(silent("w"));
-    books.done(claim(1, 7));
-    books.done(claim(1, 8));
-    books.done(silent("x"));
-    assert_eq!(send(&mut books, Delivery::Sent).len(), 1);
-    books.now_ms += MINUTE_MS;
-    let again = &due(&books)[0];
+fn email_without_a_result_is_retried_with_the_same_content() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.apply_ok(worker_offline("w"));
+    ledger.apply_ok(claim(1, 7));
+    ledger.apply_ok(claim(1, 8));
+    ledger.apply_ok(worker_offline("x"));
+    assert_eq!(send(&mut ledger, Delivery::Sent).len(), 1);
+    ledger.now_ms += MINUTE_MS;
+    let again = &due(&ledger)[0];
     assert_eq!((again.id, again.facts.len(), again.tries), (1, 1, 1));
-    books.done(claim(1, 8));
-    books.done(note(1, 7, Delivery::Sent));
-    books.done(note(1, 8, Delivery::Retry));
-    assert_eq!(books.view().outbox().unwrap().waiting, 0);
+    ledger.apply_ok(claim(1, 8));
+    ledger.apply_ok(note_delivery(1, 7, Delivery::Sent));
+    ledger.apply_ok(note_delivery(1, 8, Delivery::Retry));
+    assert_eq!(ledger.view().outbox().unwrap().waiting, 0);
 }
 
 #[test]
-fn an_sms_is_due_again_only_when_its_own_claim_says_that_it_did_not_go_out() {
-    let mut books = Books::with_contact(Channel::Sms);
-    books.done(silent("w"));
-    books.done(claim(1, 7));
-    books.done(note(1, 7, Delivery::Retry));
-    books.done(claim(1, 7));
-    assert_eq!(due(&books).len(), 1);
-    books.done(claim(1, 8));
-    books.now_ms += DAY_MS;
+fn sms_is_retried_only_if_its_claim_reports_it_unsent() {
+    let mut ledger = TestLedger::with_contact(Channel::Sms);
+    ledger.apply_ok(worker_offline("w"));
+    ledger.apply_ok(claim(1, 7));
+    ledger.apply_ok(note_delivery(1, 7, Delivery::Retry));
+    ledger.apply_ok(claim(1, 7));
+    assert_eq!(due(&ledger).len(), 1);
+    ledger.apply_ok(claim(1, 8));
+    ledger.now_ms += DAY_MS;
     for late in [
-        note(1, 7, Delivery::Retry),
-        note(1, 8, Delivery::Postponed),
+        note_delivery(1, 7, Delivery::Retry),
+        note_delivery(1, 8, Delivery::Postponed),
         claim(1, 9),
-        note(1, 8, Delivery::Unknown),
-        note(1, 8, Delivery::Retry),
+        note_delivery(1, 8, Delivery::Unknown),
+        note_delivery(1, 8, Delivery::Retry),
     ] {
-        books.done(late);
-        assert_eq!(due(&books), []);
+        ledger.apply_ok(late);
+        assert_eq!(due(&ledger), []);
     }
-    assert_eq!(books.notices()[0].tries, 2);
+    assert_eq!(ledger.notifications()[0].tries, 2);
 }
 
 #[test]
-fn what_is_put_off_gathers_what_comes_meanwhile() {
-    let mut books = Books::with_contact(Channel::Sms);
-    books.done(silent("w"));
+fn postponed_notification_accumulates_later_events() {
+    let mut ledger = TestLedger::with_contact(Channel::Sms);
+    ledger.apply_ok(worker_offline("w"));
     let result = NoticeResult {
         notice_id: 1,
         claim_id: 0,
         delivery: Delivery::Postponed.into(),
-        retry_at_ms: books.now_ms + HOUR_MS,
+        retry_at_ms: ledger.now_ms + HOUR_MS,
         detail: format!("a\nb{}", "ä".repeat(200)),
     };
-    books.done(Body::NoteNotices(NoteNotices { results: vec![result] }));
-    books.done(silent("x"));
-    assert_eq!(due(&books), []);
-    books.now_ms += HOUR_MS;
-    assert_eq!(due(&books)[0].facts.len(), 2);
-    assert_eq!(due(&books)[0].detail, format!("a b{}", "ä".repeat(148)));
+    ledger.apply_ok(Body::NoteNotices(NoteNotices { results: vec![result] }));
+    ledger.apply_ok(worker_offline("x"));
+    assert_eq!(due(&ledger), []);
+    ledger.now_ms += HOUR_MS;
+    assert_eq!(due(&ledger)[0].facts.len(), 2);
+    assert_eq!(due(&ledger)[0].detail, format!("a b{}", "ä".repeat(148)));
 }
 
 #[test]
-fn beyond_the_days_bound_there_is_one_notice_for_the_rest_and_still_room_for_security() {
+fn daily_limit_merges_the_overflow_and_exempts_security_events() {
     // The confirmation code used one of the pool's four daily SMS.
     for (channel, bound, sent) in [(Channel::Email, 20, 20), (Channel::Sms, 5, 3)] {
-        let mut books = Books::with_contact(channel);
+        let mut ledger = TestLedger::with_contact(channel);
         for number in 0..bound + 7 {
-            books.done(silent(&number.to_string()));
-            assert_eq!(send(&mut books, Delivery::Sent).len(), usize::from(number < bound));
+            ledger.apply_ok(worker_offline(&number.to_string()));
+            assert_eq!(send(&mut ledger, Delivery::Sent).len(), usize::from(number < bound));
         }
-        let notices = books.notices();
-        assert_eq!(notices.iter().filter(|each| each.state() == NoticeState::Sent).count(), sent);
-        assert_eq!(notices[0].facts.len(), 7);
-        books.done(log_in(1, CredentialKind::Session, "t"));
-        assert_eq!(send(&mut books, Delivery::Sent), [NoticeKind::NewLogIn]);
-        books.now_ms += DAY_MS;
-        assert_eq!(send(&mut books, Delivery::Sent), [NoticeKind::Overflow]);
+        let notifications = ledger.notifications();
+        assert_eq!(
+            notifications.iter().filter(|each| each.state() == NoticeState::Sent).count(),
+            sent
+        );
+        assert_eq!(notifications[0].facts.len(), 7);
+        ledger.apply_ok(log_in(1, CredentialKind::Session, "t"));
+        assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::NewLogIn]);
+        ledger.now_ms += DAY_MS;
+        assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::Overflow]);
     }
 }
 
 #[test]
-fn a_full_outbox_forgets_history_first_and_refuses_no_command() {
-    let mut books = Books::with_contact(Channel::Email);
-    let pretend = |books: &mut Books, notices| {
-        let mut outbox = books.view().outbox().unwrap();
-        outbox.notices = notices;
-        books.state.commit([(vec![0, 0, 0, 1, 0x77], Some(outbox.encode_to_vec()))].into());
+fn full_outbox_evicts_history_first_and_rejects_no_command() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    let set_outbox_size = |ledger: &mut TestLedger, notifications| {
+        let mut outbox = ledger.view().outbox().unwrap();
+        outbox.notices = notifications;
+        ledger.state.commit([(vec![0, 0, 0, 1, 0x77], Some(outbox.encode_to_vec()))].into());
     };
-    books.done(silent("w"));
-    send(&mut books, Delivery::Sent);
-    pretend(&mut books, NOTICES_MAX);
-    books.done(silent("x"));
-    books.done(log_in(1, CredentialKind::Session, "t"));
-    assert_eq!(Vec::from_iter(books.notices().iter().map(|each| each.id)), [2]);
-    assert_eq!(books.view().outbox().unwrap().dropped, 1);
-    pretend(&mut books, 1);
+    ledger.apply_ok(worker_offline("w"));
+    send(&mut ledger, Delivery::Sent);
+    set_outbox_size(&mut ledger, NOTIFICATIONS_MAX);
+    ledger.apply_ok(worker_offline("x"));
+    ledger.apply_ok(log_in(1, CredentialKind::Session, "t"));
+    assert_eq!(Vec::from_iter(ledger.notifications().iter().map(|each| each.id)), [2]);
+    assert_eq!(ledger.view().outbox().unwrap().dropped, 1);
+    set_outbox_size(&mut ledger, 1);
 }
 
 #[test]
-fn three_refusals_in_a_row_or_a_receiver_that_is_gone_switch_a_contact_off() {
+fn three_consecutive_rejections_or_a_gone_receiver_disable_a_contact() {
     use Delivery::{Failed, Gone, Refused, Sent};
     for results in [&[Refused, Refused, Sent, Refused, Failed, Refused, Refused][..], &[Gone]] {
-        let mut books = Books::with_contact(Channel::Webhook);
+        let mut ledger = TestLedger::with_contact(Channel::Webhook);
         for (number, delivery) in results.iter().enumerate() {
-            books.done(silent(&number.to_string()));
-            assert_eq!(send(&mut books, *delivery).len(), 1);
+            ledger.apply_ok(worker_offline(&number.to_string()));
+            assert_eq!(send(&mut ledger, *delivery).len(), 1);
         }
-        let settings = books.view().notice_settings(1).unwrap();
+        let settings = ledger.view().notification_settings(1).unwrap();
         assert_eq!(settings.contacts[0].state(), ContactState::Bounced);
     }
 }
 
 #[test]
-fn notices_are_forgotten_after_a_week_and_reports_after_90_days() {
-    let mut books = Books::with_contact(Channel::Email);
-    books.done(silent("w"));
+fn notifications_expire_after_a_week_and_reports_after_90_days() {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.apply_ok(worker_offline("w"));
     for (day, left) in [(6, (1, 1)), (7, (0, 1)), (89, (0, 1)), (90, (0, 0))] {
-        books.now_ms = (1 + day) * DAY_MS;
-        books.sweep();
-        let outbox = books.view().outbox().unwrap();
+        ledger.now_ms = (1 + day) * DAY_MS;
+        ledger.sweep();
+        let outbox = ledger.view().outbox().unwrap();
         assert_eq!((outbox.notices, outbox.reports), left, "day {day}");
     }
 }
 
 #[test]
-fn restored_books_send_nothing_that_waited() {
-    let mut books = Books::with_contact(Channel::Sms);
-    books.done(silent("w"));
-    books.done(hold("a", true));
-    books.done(begin_anew());
-    assert_eq!(send(&mut books, Delivery::Sent), []);
-    assert_eq!(books.notices()[0].state(), NoticeState::Dropped);
+fn restore_drops_queued_notifications() {
+    let mut ledger = TestLedger::with_contact(Channel::Sms);
+    ledger.apply_ok(worker_offline("w"));
+    ledger.apply_ok(hold("a", true));
+    ledger.apply_ok(begin_anew());
+    assert_eq!(send(&mut ledger, Delivery::Sent), []);
+    assert_eq!(ledger.notifications()[0].state(), NoticeState::Dropped);
 }

@@ -3,29 +3,29 @@
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, version_needed};
 
-use super::books::*;
+use super::fixture::*;
 
 const RELEASED: u32 = ACCESS_VERSION - 1;
 
 /// Applies `change` in a new session, as anyone with the password could.
-fn as_holder(ledger: &mut Books, change: Change) {
+fn as_holder(ledger: &mut TestLedger, change: Change) {
     let session = ledger.index.to_string();
     ledger.log_in(&session);
-    ledger.done(as_user(&session, change));
+    ledger.apply_ok(as_user(&session, change));
 }
 
-fn choose(ledger: &mut Books, payee: &str) {
+fn choose(ledger: &mut TestLedger, payee: &str) {
     let session = ledger.index.to_string();
     ledger.log_in(&session);
-    ledger.done(follow_address(&session, payee));
-    ledger.done(set_payee(&session, payee));
+    ledger.apply_ok(follow_address(&session, payee));
+    ledger.apply_ok(set_payee(&session, payee));
 }
 
-fn remove(ledger: &mut Books, payee: &str) {
+fn remove(ledger: &mut TestLedger, payee: &str) {
     as_holder(ledger, Change::UnfollowAddress(payee.into()));
 }
 
-fn secure(ledger: &mut Books) {
+fn secure(ledger: &mut TestLedger) {
     as_holder(ledger, Change::SecureAccount(b"\0\0\0\x01new".to_vec()));
 }
 
@@ -33,16 +33,16 @@ fn confirm(payee: &str) -> Body {
     manage_user(1, Action::ConfirmPayee(payee.into()))
 }
 
-fn payee_after_delay(ledger: &mut Books) -> String {
-    ledger.pass(DELAY_MS);
+fn payee_after_delay(ledger: &mut TestLedger) -> String {
+    ledger.advance(DELAY_MS);
     ledger.payee()
 }
 
 /// Returns a ledger whose account follows `a` and has no referral code yet.
-fn without_code(version: u32) -> Books {
-    let mut ledger = Books::of_version(version);
+fn without_code(version: u32) -> TestLedger {
+    let mut ledger = TestLedger::of_version(version);
     let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
-    ledger.done(change_settings(Settings {
+    ledger.apply_ok(change_settings(Settings {
         incentives: Some(incentives.into()),
         ..sample_settings()
     }));
@@ -50,17 +50,17 @@ fn without_code(version: u32) -> Books {
 }
 
 /// Settles a block found by a referred miner, and returns the address that receives the commission.
-fn earn(ledger: &mut Books) -> String {
+fn earn(ledger: &mut TestLedger) -> String {
     let share = Share {
         scheme: Scheme::Solo.into(),
         referral_code: "farmcode".into(),
         ..sample_share("referred", 1, 100)
     };
-    ledger.done(record_block([1; 32], 1, share));
-    ledger.done(settle_block([1; 32], 100_000_000, 1));
-    ledger.pass(DAY_MS);
+    ledger.apply_ok(record_block([1; 32], 1, share));
+    ledger.apply_ok(settle_block([1; 32], 100_000_000, 1));
+    ledger.advance(DAY_MS);
     while ledger.view().is_credit_due(ledger.now_ms).unwrap() {
-        ledger.done(Body::CreditMiners(CreditMiners {}));
+        ledger.apply_ok(Body::CreditMiners(CreditMiners {}));
     }
     let commissions = ledger.view().commissions(1, None, 1).unwrap();
     commissions[0].payee.clone()
@@ -69,13 +69,13 @@ fn earn(ledger: &mut Books) -> String {
 #[test]
 fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
     let paid = [RELEASED, ACCESS_VERSION].map(|version| {
-        let mut ledger = Books::established(version);
+        let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");
         ledger.own("intruder", "b");
         // The intruder's wallet can now reset the password, which ends the payee's delay.
-        ledger.pass(DELAY_MS);
+        ledger.advance(DELAY_MS);
         choose(&mut ledger, "b");
-        ledger.pass(30 * DAY_MS);
+        ledger.advance(30 * DAY_MS);
         earn(&mut ledger)
     });
     assert_eq!(paid, ["b", "a"]);
@@ -83,18 +83,18 @@ fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
 
 #[test]
 fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
-    let routes: [fn(&mut Books); 2] = [|ledger| remove(ledger, "a"), secure];
+    let routes: [fn(&mut TestLedger); 2] = [|ledger| remove(ledger, "a"), secure];
     for route in routes {
-        for (version, wanted) in [(RELEASED, "b"), (ACCESS_VERSION, "")] {
+        for (version, expected) in [(RELEASED, "b"), (ACCESS_VERSION, "")] {
             let mut ledger = without_code(version);
-            ledger.pass(DAY_MS);
+            ledger.advance(DAY_MS);
             choose(&mut ledger, "a");
             route(&mut ledger);
             secure(&mut ledger);
             choose(&mut ledger, "b");
-            assert_eq!(payee_after_delay(&mut ledger), wanted);
+            assert_eq!(payee_after_delay(&mut ledger), expected);
             if version == ACCESS_VERSION {
-                ledger.done(sign_payee(1, "a", "b"));
+                ledger.apply_ok(sign_payee(1, "a", "b"));
                 assert_eq!(ledger.payee(), "b");
             }
         }
@@ -103,18 +103,18 @@ fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
 
 #[test]
 fn a_new_account_needs_the_signature_too() {
-    for (version, wanted) in [(RELEASED, "b"), (ACCESS_VERSION, "a")] {
+    for (version, expected) in [(RELEASED, "b"), (ACCESS_VERSION, "a")] {
         let mut ledger = without_code(version);
-        ledger.done(follow_address("s", "b"));
-        ledger.done(set_payee("s", "a"));
-        ledger.done(set_payee("s", "b"));
-        assert_eq!(payee_after_delay(&mut ledger), wanted);
+        ledger.apply_ok(follow_address("s", "b"));
+        ledger.apply_ok(set_payee("s", "a"));
+        ledger.apply_ok(set_payee("s", "b"));
+        assert_eq!(payee_after_delay(&mut ledger), expected);
     }
 }
 
 #[test]
 fn the_removed_payee_can_be_selected_again_without_a_signature() {
-    let mut ledger = Books::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(ACCESS_VERSION);
     remove(&mut ledger, "a");
     choose(&mut ledger, "a");
     assert_eq!(payee_after_delay(&mut ledger), "a");
@@ -122,67 +122,67 @@ fn the_removed_payee_can_be_selected_again_without_a_signature() {
 
 #[test]
 fn a_new_payee_needs_both_the_previous_ones_signature_and_the_delay() {
-    let mut ledger = Books::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(ACCESS_VERSION);
     let since_ms = ledger.now_ms;
     ledger.work("c", &["w"]);
     choose(&mut ledger, "b");
-    ledger.invalid(sign_payee(1, "b", "b"), "signer");
-    ledger.invalid(sign_payee(1, "a", "c"), "payee");
-    ledger.invalid(sign_payee(1, "a", ""), "payee");
+    ledger.assert_invalid(sign_payee(1, "b", "b"), "signer");
+    ledger.assert_invalid(sign_payee(1, "a", "c"), "payee");
+    ledger.assert_invalid(sign_payee(1, "a", ""), "payee");
     // Naming the current payee confirms nothing.
-    ledger.done(sign_payee(1, "b", "a"));
+    ledger.apply_ok(sign_payee(1, "b", "a"));
     assert_eq!(ledger.view().awaited_payees(1).unwrap().len(), 1);
-    ledger.done(sign_payee(1, "a", "b"));
-    ledger.done(sign_payee(1, "a", "b"));
+    ledger.apply_ok(sign_payee(1, "a", "b"));
+    ledger.apply_ok(sign_payee(1, "a", "b"));
     let reported = [SecurityEvent::PayeeAwaited, SecurityEvent::PayeeChanged];
-    assert_eq!(ledger.warnings(1, since_ms), reported);
-    ledger.pass(DELAY_MS - 1);
+    assert_eq!(ledger.security_events(1, since_ms), reported);
+    ledger.advance(DELAY_MS - 1);
     assert_eq!(ledger.payee(), "a");
-    ledger.pass(1);
+    ledger.advance(1);
     assert_eq!(earn(&mut ledger), "b");
 
     choose(&mut ledger, "c");
-    ledger.invalid(sign_payee(1, "a", "c"), "signer");
+    ledger.assert_invalid(sign_payee(1, "a", "c"), "signer");
 }
 
 #[test]
-fn a_signature_confirms_one_choice_once() {
-    let mut ledger = Books::established(ACCESS_VERSION);
+fn signature_confirms_one_payee_change_once() {
+    let mut ledger = TestLedger::established(ACCESS_VERSION);
     ledger.work("c", &["w"]);
     choose(&mut ledger, "b");
-    ledger.done(sign_payee(1, "a", "b"));
+    ledger.apply_ok(sign_payee(1, "a", "b"));
     choose(&mut ledger, "c");
     assert_eq!(payee_after_delay(&mut ledger.clone()), "a");
     choose(&mut ledger, "b");
-    ledger.refused(sign_payee(1, "a", "b"), Rejection::ChallengeUsed);
+    ledger.assert_rejected(sign_payee(1, "a", "b"), Rejection::ChallengeUsed);
     assert_eq!(payee_after_delay(&mut ledger), "a");
 }
 
 #[test]
 fn securing_cancels_an_unsigned_payee_of_any_age() {
-    let mut ledger = Books::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(ACCESS_VERSION);
     choose(&mut ledger, "b");
-    ledger.pass(30 * DAY_MS);
+    ledger.advance(30 * DAY_MS);
     secure(&mut ledger);
-    ledger.invalid(sign_payee(1, "a", "b"), "payee");
-    ledger.invalid(confirm("b"), "payee");
+    ledger.assert_invalid(sign_payee(1, "a", "b"), "payee");
+    ledger.assert_invalid(confirm("b"), "payee");
     assert_eq!(ledger.payee(), "a");
 }
 
 #[test]
 fn only_the_admin_socket_replaces_the_signature() {
-    let mut ledger = Books::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(ACCESS_VERSION);
     choose(&mut ledger, "b");
-    let boss = ledger.join(2);
-    ledger.done(manage_user(2, Action::SetRole(Role::Owner.into())));
-    ledger.done(log_in(2, CredentialKind::PanelSession, "panel"));
-    ledger.author = boss;
+    let owner = ledger.register(2);
+    ledger.apply_ok(manage_user(2, Action::SetRole(Role::Owner.into())));
+    ledger.apply_ok(log_in(2, CredentialKind::PanelSession, "panel"));
+    ledger.author = owner;
     for body in [confirm("b"), sign_payee(1, "a", "b")] {
         assert_eq!(version_needed(&body), ACCESS_VERSION);
-        ledger.refused(as_operator("panel", body), SocketOnly);
+        ledger.assert_rejected(as_operator("panel", body), SocketOnly);
     }
-    ledger.invalid(confirm("c"), "payee");
-    ledger.done(confirm("b"));
+    ledger.assert_invalid(confirm("c"), "payee");
+    ledger.apply_ok(confirm("b"));
     assert_eq!(ledger.payee(), "a");
     assert_eq!(payee_after_delay(&mut ledger), "b");
 }
@@ -190,22 +190,22 @@ fn only_the_admin_socket_replaces_the_signature() {
 #[test]
 fn the_upgrade_covers_pending_changes_and_payees_that_were_removed_before() {
     for is_removed in [false, true] {
-        let mut ledger = Books::established(RELEASED);
+        let mut ledger = TestLedger::established(RELEASED);
         assert_eq!(earn(&mut ledger), "a");
         if is_removed {
             remove(&mut ledger, "a");
         }
         choose(&mut ledger, "b");
         let mut upgraded_later = ledger.clone();
-        upgraded_later.pass(DELAY_MS);
-        upgraded_later.done(finalize_version(1));
+        upgraded_later.advance(DELAY_MS);
+        upgraded_later.apply_ok(finalize_version(1));
         assert_eq!(upgraded_later.payee(), "b");
 
-        ledger.done(finalize_version(1));
-        let last = ledger.warnings(1, 0).pop();
+        ledger.apply_ok(finalize_version(1));
+        let last = ledger.security_events(1, 0).pop();
         assert_eq!(last, Some(SecurityEvent::PayeeAwaited));
         assert_ne!(payee_after_delay(&mut ledger), "b");
-        ledger.done(sign_payee(1, "a", "b"));
+        ledger.apply_ok(sign_payee(1, "a", "b"));
         assert_eq!(ledger.payee(), "b");
     }
 }

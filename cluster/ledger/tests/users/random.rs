@@ -4,31 +4,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
-use raftpool_ledger::notices::{CHANNELS, KINDS};
+use raftpool_ledger::notifications::{CHANNELS, KINDS};
 use raftpool_ledger::{command_name, verify};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
-use super::books::*;
+use super::fixture::*;
 
-struct Story {
-    books: Books,
+struct Scenario {
+    ledger: TestLedger,
     random: StdRng,
     /// The newest session of each user.
     sessions: BTreeMap<u64, String>,
 }
 
-impl Story {
-    fn pick<T: Clone>(&mut self, among: &[T]) -> T {
-        among.choose(&mut self.random).unwrap().clone()
+impl Scenario {
+    fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
+        choices.choose(&mut self.random).unwrap().clone()
     }
 
     fn next(&mut self) -> Body {
         let user_id = self.pick(&[1, 2, 3]);
         let session = self.sessions.get(&user_id).cloned().unwrap_or_default();
-        let fresh = format!("session {}", self.books.index);
-        let Some(user) = self.books.view().user(user_id).unwrap() else {
+        let fresh = format!("session {}", self.ledger.index);
+        let Some(user) = self.ledger.view().user(user_id).unwrap() else {
             self.sessions.insert(user_id, fresh.clone());
             let name = format!("user{user_id}");
             return self.pick(&[
@@ -36,7 +36,7 @@ impl Story {
                 create_user(user_id, &name, Role::Owner),
             ]);
         };
-        self.books.author.clone_from(&user.name);
+        self.ledger.author.clone_from(&user.name);
         let totp_step = if user.sealed_totp.is_empty() { 0 } else { user.totp_step + 1 };
         let proof = Proof {
             secrets_version: user.secrets_version,
@@ -55,23 +55,23 @@ impl Story {
                 self.sessions.insert(user_id, fresh);
                 Body::LogIn(LogIn { user_id, proof: Some(proof), session })
             }
-            3..12 => self.common(user_id, &session),
-            12..17 => self.by_leader(user_id),
-            _ => self.rare(user_id, &session, proof),
+            3..12 => self.common_command(user_id, &session),
+            12..17 => self.leader_command(user_id),
+            _ => self.rare_command(user_id, &session, proof),
         }
     }
 
-    fn common(&mut self, user_id: u64, session: &str) -> Body {
+    fn common_command(&mut self, user_id: u64, session: &str) -> Body {
         let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
         let (channel, kind, is_on) =
             (self.pick(&CHANNELS[..2]), self.pick(&KINDS), self.random.random());
         self.pick(&[
             follow_address(session, miner),
-            make_group(session, id, miner, &[miner]),
-            place_workers(session, id, miner, &["w"]),
-            add_contact(session, id, channel, &self.books.index.to_le_bytes()),
+            create_group(session, id, miner, &[miner]),
+            assign_workers(session, id, miner, &["w"]),
+            add_contact(session, id, channel, &self.ledger.index.to_le_bytes()),
             confirm_contact(user_id, id),
-            switch_notices(session, kind, is_on),
+            set_notifications(session, kind, is_on),
             as_operator(session, hold(miner, is_on)),
             manage_user(user_id, Action::Activate(true)),
             Body::CountMessage(CountMessage {
@@ -84,28 +84,28 @@ impl Story {
         ])
     }
 
-    fn by_leader(&mut self, user_id: u64) -> Body {
+    fn leader_command(&mut self, user_id: u64) -> Body {
         let finding = Finding {
             user_id,
             keep_ms: MINUTE_MS,
             ..finding(self.pick(&KINDS), self.pick(&["w", "x"]))
         };
-        let mut notices = self.books.view().user_notices(user_id, None, 3).unwrap();
-        notices.push(Notice::default());
-        let notice = self.pick(&notices);
+        let mut notifications = self.ledger.view().user_notifications(user_id, None, 3).unwrap();
+        notifications.push(Notice::default());
+        let notification = self.pick(&notifications);
         let delivery = Delivery::try_from(self.random.random_range(1..8)).unwrap();
         self.pick(&[
             sweep(),
             raise(vec![finding]),
-            claim(notice.id, self.books.index),
-            note(notice.id, notice.claim_id, delivery),
+            claim(notification.id, self.ledger.index),
+            note_delivery(notification.id, notification.claim_id, delivery),
         ])
     }
 
-    fn rare(&mut self, user_id: u64, session: &str, proof: Proof) -> Body {
+    fn rare_command(&mut self, user_id: u64, session: &str, proof: Proof) -> Body {
         let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
-        let sealed = self.books.index.to_le_bytes().to_vec();
-        let signed = self.books.sign(miner);
+        let sealed = self.ledger.index.to_le_bytes().to_vec();
+        let signed = self.ledger.sign(miner);
         let by = self.pick(&[
             reset_password::By::ContactId(id),
             reset_password::By::Address(signed.clone()),
@@ -138,46 +138,46 @@ impl Story {
 
     /// Returns `body` with one byte corrupted, or unchanged if the result does not decode to the
     /// same kind of command.
-    fn damaged(&mut self, body: Body) -> Body {
+    fn corrupt(&mut self, body: Body) -> Body {
         let mut bytes = Vec::new();
         body.encode(&mut bytes);
-        let place = self.random.random_range(0..bytes.len());
-        bytes[place] = self.random.random();
+        let position = self.random.random_range(0..bytes.len());
+        bytes[position] = self.random.random();
         let read = Command::decode(&bytes[..]).ok().and_then(|command| command.body);
         read.filter(|read| command_name(read) == command_name(&body)).unwrap_or(body)
     }
 }
 
 /// Runs one scenario, and returns the names of the commands that succeeded.
-fn tell(seed: u64) -> BTreeSet<&'static str> {
+fn run_scenario(seed: u64) -> BTreeSet<&'static str> {
     println!("seed {seed}");
-    let mut story = Story {
-        books: Books::new(),
+    let mut scenario = Scenario {
+        ledger: TestLedger::new(),
         random: StdRng::seed_from_u64(seed),
         sessions: BTreeMap::new(),
     };
-    story.books.reserve(1);
-    let money = story.books.view().accounts().unwrap();
+    scenario.ledger.reserve(1);
+    let money = scenario.ledger.view().accounts().unwrap();
     let (mut done, mut log, mut had_owner) = (BTreeSet::new(), vec![sweep()], false);
     for _ in 0..3_000 {
-        story.books.now_ms += match story.random.random_range(0..150) {
-            0 => story.pick(&[1, 1, 8, 100]) * DAY_MS,
+        scenario.ledger.now_ms += match scenario.random.random_range(0..150) {
+            0 => scenario.pick(&[1, 1, 8, 100]) * DAY_MS,
             _ => 8_000,
         };
-        let body = story.next();
-        let body = match story.random.random_range(0..300) {
+        let body = scenario.next();
+        let body = match scenario.random.random_range(0..300) {
             0 => begin_anew(),
-            1..30 => story.pick(&log[log.len().saturating_sub(20)..]),
-            30..60 => story.damaged(body),
+            1..30 => scenario.pick(&log[log.len().saturating_sub(20)..]),
+            30..60 => scenario.corrupt(body),
             _ => body,
         };
-        let books = &mut story.books;
-        if books.run(body.clone()) == Outcome::Done {
+        let ledger = &mut scenario.ledger;
+        if ledger.run(body.clone()) == Outcome::Done {
             done.insert(command_name(&body));
         }
-        assert_eq!(verify(&books.state).unwrap(), [], "{body:?}");
-        assert_eq!(books.view().accounts().unwrap(), money, "{body:?}");
-        let operators = books.view().operators().unwrap();
+        assert_eq!(verify(&ledger.state).unwrap(), [], "{body:?}");
+        assert_eq!(ledger.view().accounts().unwrap(), money, "{body:?}");
+        let operators = ledger.view().operators().unwrap();
         let has_owner = operators
             .iter()
             .any(|each| (each.role(), each.state()) == (Role::Owner, UserState::Active));
@@ -185,14 +185,14 @@ fn tell(seed: u64) -> BTreeSet<&'static str> {
         had_owner = has_owner;
         log.push(body);
     }
-    story.books.sweep();
+    scenario.ledger.sweep();
     done
 }
 
 #[test]
-fn random_commands_keep_every_index_right_an_owner_in_place_and_money_untouched() {
+fn random_commands_preserve_indexes_an_owner_and_all_funds() {
     let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
-    let done = BTreeSet::from_iter((seed..seed + 5).flat_map(tell));
+    let done = BTreeSet::from_iter((seed..seed + 5).flat_map(run_scenario));
     // The fifteen user commands, plus the restore.
     assert_eq!(done.len(), 16, "{done:?}");
 }

@@ -2,7 +2,7 @@
 
 use prost::encoding::encode_varint;
 
-use super::books::*;
+use super::fixture::*;
 
 const NOW_MS: u64 = 20_000 * DAY_MS + 12 * HOUR_MS;
 const FUTURE_MS: u64 = NOW_MS + 366 * DAY_MS + 1_234;
@@ -12,112 +12,112 @@ fn rewind(time_ms: u64) -> Body {
     Body::RewindTime(RewindTime { time_ms, reason })
 }
 
-fn credit_until_done(books: &mut Books) {
-    while books.view().is_credit_due(books.now_ms).unwrap() {
-        books.done(Body::CreditMiners(CreditMiners {}));
+fn credit_until_done(ledger: &mut TestLedger) {
+    while ledger.view().is_credit_due(ledger.now_ms).unwrap() {
+        ledger.apply_ok(Body::CreditMiners(CreditMiners {}));
     }
 }
 
 /// Settles a block found by `a`, with a fee of 1,000.
-fn earn(books: &mut Books) {
+fn earn(ledger: &mut TestLedger) {
     let mut hash = [0xee; 32];
-    hash[..8].copy_from_slice(&books.index.to_be_bytes());
+    hash[..8].copy_from_slice(&ledger.index.to_be_bytes());
     let share = Share { scheme: Scheme::Solo.into(), ..sample_share("a", 1, 100) };
-    books.done(record_block(hash, books.index, share));
-    books.done(settle_block(hash, 10_000, books.index));
+    ledger.apply_ok(record_block(hash, ledger.index, share));
+    ledger.apply_ok(settle_block(hash, 10_000, ledger.index));
 }
 
 /// Returns a ledger with work, a credit, a payout, a session and a ban dated in the future. Half of
 /// every fee is rebated.
-fn affected() -> Books {
-    let mut books = Books::with_contact(Channel::Email);
-    books.now_ms = NOW_MS;
+fn ledger_in_future() -> TestLedger {
+    let mut ledger = TestLedger::with_contact(Channel::Email);
+    ledger.now_ms = NOW_MS;
     let incentives = Incentives {
         tiers: vec![FeeTier { rebate_bps: 5_000, ..FeeTier::default() }],
         ..Incentives::default()
     };
-    books.done(change_settings(Settings {
+    ledger.apply_ok(change_settings(Settings {
         solo_fee_bps: 1_000,
         incentives: Some(incentives.into()),
         ..sample_settings()
     }));
-    credit_until_done(&mut books);
-    earn(&mut books);
+    credit_until_done(&mut ledger);
+    earn(&mut ledger);
     for time_ms in [FUTURE_MS - 2 * DAY_MS, FUTURE_MS] {
-        books.now_ms = time_ms;
-        books.work("a", &["w", "new"]);
+        ledger.now_ms = time_ms;
+        ledger.work("a", &["w", "new"]);
     }
-    credit_until_done(&mut books);
-    books.sweep();
-    books.done(log_in(1, CredentialKind::Session, "future"));
-    books.reserve(1);
-    books.sign("a");
-    books.done(Body::BanWorker(BanWorker {
+    credit_until_done(&mut ledger);
+    ledger.sweep();
+    ledger.apply_ok(log_in(1, CredentialKind::Session, "future"));
+    ledger.reserve(1);
+    ledger.sign("a");
+    ledger.apply_ok(Body::BanWorker(BanWorker {
         miner: "b".into(),
         worker: "w".into(),
         reason: "test".into(),
         until_ms: FUTURE_MS + HOUR_MS,
     }));
-    books.sweep();
-    books.now_ms = NOW_MS + MINUTE_MS;
-    books
+    ledger.sweep();
+    ledger.now_ms = NOW_MS + MINUTE_MS;
+    ledger
 }
 
 #[test]
-fn a_rewind_leaves_nothing_in_the_future_and_changes_no_amount() {
-    let mut books = affected();
-    let accounts = books.view().accounts().unwrap();
-    assert!(books.is_open("future"));
-    books.invalid(rewind(FUTURE_MS), "time_ms");
-    books.done(rewind(books.now_ms));
+fn rewind_removes_future_timestamps_and_changes_no_amounts() {
+    let mut ledger = ledger_in_future();
+    let accounts = ledger.view().accounts().unwrap();
+    assert!(ledger.authenticates("future"));
+    ledger.assert_invalid(rewind(FUTURE_MS), "time_ms");
+    ledger.apply_ok(rewind(ledger.now_ms));
 
-    let view = books.view();
-    assert_eq!(view.time_ms().unwrap(), books.now_ms);
-    assert_eq!(view.last_payout_ms().unwrap(), books.now_ms);
+    let view = ledger.view();
+    assert_eq!(view.time_ms().unwrap(), ledger.now_ms);
+    assert_eq!(view.last_payout_ms().unwrap(), ledger.now_ms);
     assert_eq!(view.accounts().unwrap(), accounts);
-    assert!(!books.is_open("future"));
+    assert!(!ledger.authenticates("future"));
     let mut future = Vec::new();
     encode_varint(FUTURE_MS, &mut future);
-    for (key, value) in books.state.pairs() {
+    for (key, value) in ledger.state.pairs() {
         let has = |bytes: &[u8], part: &[u8]| bytes.windows(part.len()).any(|at| at == part);
         let is_future = has(value, &future) || has(key, &FUTURE_MS.to_be_bytes());
         assert!(!is_future, "record {:#x}", key[4]);
     }
-    assert_eq!(raftpool_ledger::verify(&books.state).unwrap(), []);
+    assert_eq!(raftpool_ledger::verify(&ledger.state).unwrap(), []);
 }
 
 #[test]
-fn after_a_rewind_every_fee_gets_one_rebate_also_when_the_wrong_day_comes() {
-    let mut books = affected();
-    books.done(rewind(books.now_ms));
+fn fees_are_rebated_once_when_a_rewound_day_recurs() {
+    let mut ledger = ledger_in_future();
+    ledger.apply_ok(rewind(ledger.now_ms));
     for day in [1, 2, 365, 366, 367] {
-        books.now_ms = NOW_MS + day * DAY_MS;
-        credit_until_done(&mut books);
-        earn(&mut books);
-        books.work("a", &["w"]);
-        assert_eq!(raftpool_ledger::verify(&books.state).unwrap(), []);
+        ledger.now_ms = NOW_MS + day * DAY_MS;
+        credit_until_done(&mut ledger);
+        earn(&mut ledger);
+        ledger.work("a", &["w"]);
+        assert_eq!(raftpool_ledger::verify(&ledger.state).unwrap(), []);
     }
-    books.now_ms += DAY_MS;
-    credit_until_done(&mut books);
+    ledger.now_ms += DAY_MS;
+    credit_until_done(&mut ledger);
     // Seven blocks, each paying 9,000 plus a rebate of 500.
-    let miner = books.view().miner("a").unwrap().unwrap();
+    let miner = ledger.view().miner("a").unwrap().unwrap();
     assert_eq!(miner.earned_atomic, 7 * 9_500);
 }
 
 #[test]
-fn an_account_survives_a_leap_of_years_if_its_address_works_again() {
-    let mut books = Books::new();
-    books.now_ms = FUTURE_MS;
-    books.sweep();
-    books.work("a", &["w"]);
-    books.now_ms += 8 * DAY_MS;
-    books.sweep();
-    assert_eq!(books.user().found_idle_at_ms, 0);
+fn account_survives_a_time_jump_if_its_address_mines_again() {
+    let mut ledger = TestLedger::new();
+    ledger.now_ms = FUTURE_MS;
+    ledger.sweep();
+    ledger.work("a", &["w"]);
+    ledger.now_ms += 8 * DAY_MS;
+    ledger.sweep();
+    assert_eq!(ledger.user().found_idle_at_ms, 0);
 }
 
 #[test]
-fn of_two_changes_of_the_same_settings_the_second_is_rejected() {
-    let mut books = Books::new();
+fn second_concurrent_settings_change_is_rejected() {
+    let mut ledger = TestLedger::new();
     let change = |pplns_fee_bps| {
         Body::ChangeSettings(ChangeSettings {
             settings: Some(Settings { pplns_fee_bps, ..sample_settings() }),
@@ -125,7 +125,7 @@ fn of_two_changes_of_the_same_settings_the_second_is_rejected() {
             replaces: Some(sample_settings().into()),
         })
     };
-    books.done(change(77));
-    books.refused(change(88), Rejection::SettingsChanged);
-    assert_eq!(books.view().settings().unwrap().unwrap().pplns_fee_bps, 77);
+    ledger.apply_ok(change(77));
+    ledger.assert_rejected(change(88), Rejection::SettingsChanged);
+    assert_eq!(ledger.view().settings().unwrap().unwrap().pplns_fee_bps, 77);
 }

@@ -6,29 +6,29 @@ use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION, version_needed};
 use reset_password::By;
 
-use super::books::*;
+use super::fixture::*;
 
 #[track_caller]
 fn happens_only_before_version_12(happens: impl Fn(u32) -> bool) {
     assert_eq!([11, ACCESS_VERSION].map(happens), [true, false]);
 }
 
-fn secure(ledger: &mut Books) {
+fn secure(ledger: &mut TestLedger) {
     let session = format!("securing {}", ledger.index);
     ledger.log_in(&session);
     let sealed = session.clone().into_bytes();
-    ledger.done(as_user(&session, Change::SecureAccount(sealed)));
+    ledger.apply_ok(as_user(&session, Change::SecureAccount(sealed)));
 }
 
-fn resets_by_wallet(ledger: &mut Books, miner: &str) -> bool {
+fn resets_by_wallet(ledger: &mut TestLedger, miner: &str) -> bool {
     ledger.reset_by_wallet(miner) == Outcome::Done
 }
 
-fn resets_by_mail(ledger: &mut Books, contact_id: u64) -> bool {
+fn resets_by_mail(ledger: &mut TestLedger, contact_id: u64) -> bool {
     ledger.reset(ledger.user().secrets_version, By::ContactId(contact_id)) == Outcome::Done
 }
 
-type Reset = fn(&mut Books) -> bool;
+type Reset = fn(&mut TestLedger) -> bool;
 
 /// Returns, for each recovery method of [`TestLedger::established`], the change that removes it and
 /// a password reset that uses it.
@@ -40,7 +40,7 @@ fn methods() -> [(Change, Reset); 2] {
 }
 
 #[test]
-fn a_removed_method_stays_removed_after_securing_and_after_any_reset() {
+fn removed_method_stays_removed_after_securing_or_reset() {
     let [(_, by_wallet), (_, by_mail)] = methods();
     let by_securing: Reset = |ledger| {
         secure(ledger);
@@ -49,12 +49,12 @@ fn a_removed_method_stays_removed_after_securing_and_after_any_reset() {
     for (removal, resets) in methods() {
         for recovers in [by_securing, by_wallet, by_mail] {
             happens_only_before_version_12(|version| {
-                let mut ledger = Books::established(version);
+                let mut ledger = TestLedger::established(version);
                 ledger.log_in("holder");
-                ledger.done(as_user("holder", removal.clone()));
-                ledger.pass(DELAY_MS - HOUR_MS);
+                ledger.apply_ok(as_user("holder", removal.clone()));
+                ledger.advance(DELAY_MS - HOUR_MS);
                 assert!(recovers(&mut ledger));
-                ledger.pass(HOUR_MS);
+                ledger.advance(HOUR_MS);
                 resets(&mut ledger)
             });
         }
@@ -62,20 +62,20 @@ fn a_removed_method_stays_removed_after_securing_and_after_any_reset() {
 }
 
 #[test]
-fn a_holder_recovers_with_a_method_that_an_intruder_removed_and_can_add_it_again() {
+fn holder_can_use_and_restore_a_method_that_an_intruder_removed() {
     for (_, resets) in methods() {
-        let mut ledger = Books::established(COMMAND_VERSION);
+        let mut ledger = TestLedger::established(COMMAND_VERSION);
         ledger.log_in("intruder");
-        ledger.done(as_user("intruder", secure_and_remove()));
+        ledger.apply_ok(as_user("intruder", secure_and_remove()));
         secure(&mut ledger);
-        ledger.pass(DELAY_MS - 1);
+        ledger.advance(DELAY_MS - 1);
         assert!(resets(&mut ledger));
 
         ledger.log_in("holder");
         ledger.own("holder", "a");
-        ledger.done(add_contact("holder", 2, Channel::Email, b"first"));
-        ledger.done(confirm_contact(1, 2));
-        ledger.pass(DELAY_MS);
+        ledger.apply_ok(add_contact("holder", 2, Channel::Email, b"first"));
+        ledger.apply_ok(confirm_contact(1, 2));
+        ledger.advance(DELAY_MS);
         assert!(resets_by_wallet(&mut ledger, "a") && resets_by_mail(&mut ledger, 2));
     }
 }
@@ -89,65 +89,65 @@ fn secure_and_remove() -> Change {
 }
 
 #[test]
-fn securing_removes_methods_even_when_an_intruder_has_used_up_the_quota() {
-    let mut ledger = Books::established(COMMAND_VERSION);
+fn securing_removes_methods_even_when_the_quota_is_exhausted() {
+    let mut ledger = TestLedger::established(COMMAND_VERSION);
     ledger.log_in("intruder");
-    ledger.room_for(|_, _| as_user("intruder", Change::RemoveTotp(true)));
+    ledger.count_until_limit(|_, _| as_user("intruder", Change::RemoveTotp(true)));
     ledger.log_in("holder");
-    assert!(!ledger.is_done(as_user("holder", Change::RemoveContact(1))));
-    ledger.refused(change(secure_and_remove()), StepUpNeeded);
+    assert!(!ledger.try_apply(as_user("holder", Change::RemoveContact(1))));
+    ledger.assert_rejected(change(secure_and_remove()), StepUpNeeded);
     let command = as_user("holder", secure_and_remove());
     assert_eq!(version_needed(&command), ACCESS_VERSION);
-    ledger.done(command);
-    assert!(!ledger.is_open("intruder"));
-    ledger.pass(DELAY_MS);
+    ledger.apply_ok(command);
+    assert!(!ledger.authenticates("intruder"));
+    ledger.advance(DELAY_MS);
     assert!(!resets_by_wallet(&mut ledger, "a") && !resets_by_mail(&mut ledger, 1));
 }
 
 #[test]
-fn an_email_address_that_was_removed_while_pending_never_resets_the_password() {
+fn email_removed_while_pending_never_resets_the_password() {
     happens_only_before_version_12(|version| {
-        let mut ledger = Books::established(version);
+        let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");
-        ledger.done(add_contact("intruder", 2, Channel::Email, b"intruder"));
-        ledger.done(confirm_contact(1, 2));
-        ledger.pass(DAY_MS);
+        ledger.apply_ok(add_contact("intruder", 2, Channel::Email, b"intruder"));
+        ledger.apply_ok(confirm_contact(1, 2));
+        ledger.advance(DAY_MS);
         ledger.log_in("holder");
-        ledger.done(as_user("holder", Change::RemoveContact(2)));
-        ledger.pass(DAY_MS);
+        ledger.apply_ok(as_user("holder", Change::RemoveContact(2)));
+        ledger.advance(DAY_MS);
         resets_by_mail(&mut ledger, 2)
     });
 }
 
 #[test]
 fn securing_restores_a_removed_channel_that_cannot_reset_the_password() {
-    let mut ledger = Books::with_contact(Channel::Telegram);
-    ledger.done(change(Change::RemoveContact(1)));
+    let mut ledger = TestLedger::with_contact(Channel::Telegram);
+    ledger.apply_ok(change(Change::RemoveContact(1)));
     secure(&mut ledger);
-    assert_eq!(ledger.view().notice_settings(1).unwrap().contacts.len(), 1);
+    assert_eq!(ledger.view().notification_settings(1).unwrap().contacts.len(), 1);
 }
 
 #[test]
 fn an_intruders_wallet_from_the_first_hour_does_not_survive_securing() {
     happens_only_before_version_12(|version| {
-        let mut ledger = Books::of_version(version);
+        let mut ledger = TestLedger::of_version(version);
         ledger.log_in("intruder");
         ledger.own("intruder", "b");
         secure(&mut ledger);
-        ledger.pass(DELAY_MS);
+        ledger.advance(DELAY_MS);
         resets_by_wallet(&mut ledger, "b")
     });
-    let mut ledger = Books::new();
+    let mut ledger = TestLedger::new();
     ledger.own("s", "a");
     assert!(resets_by_wallet(&mut ledger, "a"));
 }
 
 /// The threshold, the scheme, whether tokens are required, and the token labels.
-type Terms = (u64, Scheme, bool, Vec<String>);
+type MinerSettings = (u64, Scheme, bool, Vec<String>);
 
-fn terms(ledger: &Books, miner: &str) -> Terms {
+fn terms(ledger: &TestLedger, miner: &str) -> MinerSettings {
     ledger.view().in_coin(ledger.coin, |view| {
-        let (own, gate) = (view.terms(miner).unwrap(), view.gate(miner).unwrap());
+        let (own, gate) = (view.miner_settings(miner).unwrap(), view.token_policy(miner).unwrap());
         let labels = gate.tokens.into_iter().map(|it| it.label).collect();
         let (threshold_atomic, scheme) = (own.own_threshold_atomic, own.own_scheme);
         (threshold_atomic, scheme, gate.is_required, labels)
@@ -171,37 +171,40 @@ fn new_terms(miner: &str, threshold_atomic: u64, label: &str) -> ChangeByOwner {
 
 /// Returns a ledger whose account has owned `a` in the first coin and `x` in the second for days.
 /// Each address has a threshold and the optional token `rig`.
-fn with_terms(version: u32) -> Books {
-    let mut ledger = Books::established(version);
-    ledger.done(add_coin(sample_coin(), sample_coin_settings()));
+fn with_terms(version: u32) -> TestLedger {
+    let mut ledger = TestLedger::established(version);
+    ledger.apply_ok(add_coin(sample_coin(), sample_coin_settings()));
     ledger.coin = SAMPLE_COIN;
     ledger.work("x", &["w"]);
     ledger.log_in("t");
     ledger.own("t", "x");
     in_both_coins(&mut ledger, |ledger, miner| {
-        ledger.done(Body::ChangeByOwner(ChangeByOwner {
+        ledger.apply_ok(Body::ChangeByOwner(ChangeByOwner {
             is_token_required: None,
             ..new_terms(miner, 500_000, "rig")
         }));
     });
-    ledger.pass(DELAY_MS);
+    ledger.advance(DELAY_MS);
     ledger
 }
 
-fn in_both_coins<T>(ledger: &mut Books, mut work: impl FnMut(&mut Books, &str) -> T) -> [T; 2] {
+fn in_both_coins<T>(
+    ledger: &mut TestLedger,
+    mut work: impl FnMut(&mut TestLedger, &str) -> T,
+) -> [T; 2] {
     [(SAMPLE_COIN, "x"), (CoinId::DEFAULT, "a")].map(|(coin, miner)| {
         ledger.coin = coin;
         work(ledger, miner)
     })
 }
 
-fn intrude(ledger: &mut Books) {
+fn intrude(ledger: &mut TestLedger) {
     ledger.log_in("intruder");
     in_both_coins(ledger, |ledger, miner| {
         for (threshold_atomic, label, revoked) in
             [(2_000_000, "one", "rig"), (3_000_000, "two", "one")]
         {
-            ledger.done(Body::ChangeByOwner(ChangeByOwner {
+            ledger.apply_ok(Body::ChangeByOwner(ChangeByOwner {
                 session_hash: hash("intruder"),
                 scheme: Some(Scheme::Solo.into()),
                 revoked_token_id: hash(revoked)[..8].to_vec(),
@@ -212,32 +215,32 @@ fn intrude(ledger: &mut Books) {
 }
 
 #[test]
-fn securing_and_resets_revert_an_intruders_tokens_and_minimum_payout_in_every_coin() {
+fn securing_and_resets_revert_tokens_and_thresholds_in_every_coin() {
     let own = (500_000, Scheme::Unspecified, false, vec!["rig".to_owned()]);
     let intruders = (3_000_000, Scheme::Solo, true, vec!["two".to_owned()]);
-    for (version, wanted) in [(11, intruders), (ACCESS_VERSION, own)] {
+    for (version, expected) in [(11, intruders), (ACCESS_VERSION, own)] {
         for is_reset in [false, true] {
             let mut ledger = with_terms(version);
             intrude(&mut ledger);
-            ledger.done(as_user("intruder", Change::UnfollowAddress("x".into())));
-            ledger.pass(DELAY_MS - 1);
+            ledger.apply_ok(as_user("intruder", Change::UnfollowAddress("x".into())));
+            ledger.advance(DELAY_MS - 1);
             match is_reset {
                 true => assert!(resets_by_mail(&mut ledger, 1)),
                 false => secure(&mut ledger),
             }
             let found = in_both_coins(&mut ledger, |ledger, miner| terms(ledger, miner));
-            assert_eq!(found, [wanted.clone(), wanted.clone()]);
+            assert_eq!(found, [expected.clone(), expected.clone()]);
         }
     }
 }
 
 #[test]
-fn securing_keeps_what_the_wallet_has_set_since() {
+fn securing_keeps_later_changes_by_the_wallet() {
     for evicts_account in [false, true] {
         let mut ledger = with_terms(COMMAND_VERSION);
         intrude(&mut ledger);
         let session_hash = ledger.sign("a").owner_session_hash;
-        ledger.done(Body::ChangeByOwner(ChangeByOwner {
+        ledger.apply_ok(Body::ChangeByOwner(ChangeByOwner {
             miner: "a".into(),
             session_hash,
             payout_threshold_atomic: Some(700_000),
@@ -252,10 +255,10 @@ fn securing_keeps_what_the_wallet_has_set_since() {
 }
 
 #[test]
-fn a_former_minimum_that_the_pool_no_longer_allows_does_not_prevent_securing() {
+fn previous_threshold_below_the_pool_minimum_does_not_block_securing() {
     let mut ledger = with_terms(COMMAND_VERSION);
     intrude(&mut ledger);
-    ledger.done(change_settings(Settings {
+    ledger.apply_ok(change_settings(Settings {
         payout_threshold_atomic: 600_000,
         ..ledger.view().settings().unwrap().unwrap()
     }));

@@ -16,20 +16,20 @@ use super::name::PeerName;
 use super::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY};
 
 /// Certificates are backdated by this much to allow for clock skew.
-const BACKDATED: Duration = Duration::hours(1);
-const AUTHORITY_VALID: Duration = Duration::days(3_650);
+const BACKDATE: Duration = Duration::hours(1);
+const AUTHORITY_VALIDITY: Duration = Duration::days(3_650);
 const COMMON_NAME: &str = "raftpool cluster ";
 
 /// Options for issuing a node certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CertificateTerms {
+pub struct CertificateOptions {
     /// Additional names for use by other programs. The cluster itself does not check them.
     pub dns_names: Vec<String>,
     /// Validity period in days, starting now.
     pub days: u32,
 }
 
-impl CertificateTerms {
+impl CertificateOptions {
     /// Default validity in days. If a member holds the CA key, the cluster renews certificates
     /// after a third of their lifetime.
     pub const DAYS: u32 = 90;
@@ -37,7 +37,7 @@ impl CertificateTerms {
     pub const DAYS_MAX: u32 = 398;
 }
 
-impl Default for CertificateTerms {
+impl Default for CertificateOptions {
     fn default() -> Self {
         Self { dns_names: Vec::new(), days: Self::DAYS }
     }
@@ -69,18 +69,18 @@ impl CertificateAuthority {
                 return Err(CertificateError::AuthorityExists { path: path.clone() });
             }
         }
-        let key = KeyPair::generate().map_err(CertificateError::make("the CA key"))?;
+        let key = KeyPair::generate().map_err(CertificateError::generate("the CA key"))?;
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let cluster = hex::encode(cluster_id);
         params.distinguished_name = common_name(format!("{COMMON_NAME}{cluster}"));
-        (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALID);
-        let made =
-            params.self_signed(&key).map_err(CertificateError::make("the CA certificate"))?;
+        (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALIDITY);
+        let created =
+            params.self_signed(&key).map_err(CertificateError::generate("the CA certificate"))?;
         create_directory(directory)?;
         write(&key_path, key.serialize_pem().as_bytes(), 0o600)?;
-        write(&certificate_path, made.pem().as_bytes(), 0o644)?;
+        write(&certificate_path, created.pem().as_bytes(), 0o644)?;
         Self::load(directory)
     }
 
@@ -96,13 +96,13 @@ impl CertificateAuthority {
         let key_path = directory.join(AUTHORITY_KEY);
         let key =
             fs::read_to_string(&key_path).map_err(CertificateError::file("read", &key_path))?;
-        let pair = KeyPair::from_pem(&key).map_err(CertificateError::make("the CA key"))?;
+        let pair = KeyPair::from_pem(&key).map_err(CertificateError::generate("the CA key"))?;
         let cluster_id = cluster_of(&certificate).ok_or_else(|| CertificateError::Unusable {
             path: path.clone(),
             problem: "not a cluster CA certificate".to_owned(),
         })?;
         let issuer = Issuer::from_ca_cert_pem(&certificate, pair)
-            .map_err(CertificateError::make("the CA"))?;
+            .map_err(CertificateError::generate("the CA"))?;
         Ok(Self { cluster_id, certificate, key, issuer })
     }
 
@@ -119,9 +119,9 @@ impl CertificateAuthority {
         dns_names: &[String],
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let terms =
-            CertificateTerms { dns_names: dns_names.to_vec(), ..CertificateTerms::default() };
-        self.issue_with(directory, node_id, &terms, now_ms)
+        let options =
+            CertificateOptions { dns_names: dns_names.to_vec(), ..CertificateOptions::default() };
+        self.issue_with(directory, node_id, &options, now_ms)
     }
 
     /// Creates a node's certificate and key, and writes `node.pem`, `node.key` (readable only by
@@ -136,15 +136,15 @@ impl CertificateAuthority {
         &self,
         directory: &Path,
         node_id: u64,
-        terms: &CertificateTerms,
+        options: &CertificateOptions,
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let key = KeyPair::generate().map_err(CertificateError::make("the node key"))?;
-        let made = self.sign(node_id, &key, terms, now_ms)?;
+        let key = KeyPair::generate().map_err(CertificateError::generate("the node key"))?;
+        let created = self.sign(node_id, &key, options, now_ms)?;
         create_directory(directory)?;
         let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
         put(NODE_KEY, &key.serialize_pem(), 0o600)?;
-        put(NODE_CERTIFICATE, &made, 0o644)?;
+        put(NODE_CERTIFICATE, &created, 0o644)?;
         put(AUTHORITY_CERTIFICATE, &self.certificate, 0o644)
     }
 
@@ -164,36 +164,37 @@ impl CertificateAuthority {
         dns_names: Vec<String>,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
-        let terms = CertificateTerms { dns_names, ..CertificateTerms::default() };
+        let options = CertificateOptions { dns_names, ..CertificateOptions::default() };
         let key = SubjectPublicKeyInfo::from_der(public_key);
-        let key = key.map_err(CertificateError::make("the node certificate"))?;
-        self.sign(node_id, &key, &terms, now_ms)
+        let key = key.map_err(CertificateError::generate("the node certificate"))?;
+        self.sign(node_id, &key, &options, now_ms)
     }
 
     fn sign(
         &self,
         node_id: u64,
         key: &impl PublicKeyData,
-        terms: &CertificateTerms,
+        options: &CertificateOptions,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
         let name = PeerName { cluster_id: self.cluster_id, node_id }.to_string();
-        let mut names = vec![name.clone(), PeerName::of_anybody(self.cluster_id)];
-        let further = terms.dns_names.iter().filter(|other| !names.contains(other));
-        let further: Vec<_> = further.cloned().collect();
-        names.extend(further);
+        let mut names = vec![name.clone(), PeerName::any_node(self.cluster_id)];
+        let extra = options.dns_names.iter().filter(|other| !names.contains(other));
+        let extra: Vec<_> = extra.cloned().collect();
+        names.extend(extra);
         let mut params = CertificateParams::new(names)
-            .map_err(CertificateError::make("the node certificate"))?;
+            .map_err(CertificateError::generate("the node certificate"))?;
         params.distinguished_name = common_name(format!("raftpool node {node_id}"));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        (params.not_before, params.not_after) = validity(now_ms, Duration::days(terms.days.into()));
-        let made = params
+        (params.not_before, params.not_after) =
+            validity(now_ms, Duration::days(options.days.into()));
+        let created = params
             .signed_by(key, &self.issuer)
-            .map_err(CertificateError::make("the node certificate"))?;
-        Ok(made.pem())
+            .map_err(CertificateError::generate("the node certificate"))?;
+        Ok(created.pem())
     }
 }
 
@@ -206,7 +207,7 @@ fn common_name(name: String) -> DistinguishedName {
 fn validity(now_ms: u64, valid: Duration) -> (OffsetDateTime, OffsetDateTime) {
     let now = i64::try_from(now_ms / 1_000).unwrap_or(i64::MAX);
     let now = OffsetDateTime::from_unix_timestamp(now).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    (now.saturating_sub(BACKDATED), now.saturating_add(valid))
+    (now.saturating_sub(BACKDATE), now.saturating_add(valid))
 }
 
 /// Parses the cluster ID from a CA certificate's common name.
@@ -251,22 +252,22 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
 /// unreadable to the node's user.
 fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
     let replaced = fs::metadata(path).ok();
-    let beside = || fs::metadata(path.with_file_name(NODE_KEY)).ok();
-    let sibling = replaced.or_else(beside);
+    let node_key = || fs::metadata(path.with_file_name(NODE_KEY)).ok();
+    let sibling = replaced.or_else(node_key);
     let directory = || fs::metadata(path.parent()?).ok();
-    let Some(model) = sibling.clone().or_else(directory) else {
+    let Some(template) = sibling.clone().or_else(directory) else {
         return Ok(());
     };
     let own = file.metadata()?;
-    if (own.uid(), own.gid()) != (model.uid(), model.gid()) {
-        match fchown(file, Some(model.uid()), Some(model.gid())) {
+    if (own.uid(), own.gid()) != (template.uid(), template.gid()) {
+        match fchown(file, Some(template.uid()), Some(template.gid())) {
             // Only root can change a file's owner, and only root-owned files cause a problem.
             Err(_) if own.uid() != 0 => return Ok(()),
             changed => changed?,
         }
     }
-    let of_group = sibling.map_or(0, |sibling| sibling.mode() & 0o040);
-    file.set_permissions(fs::Permissions::from_mode(mode | of_group))
+    let group_read = sibling.map_or(0, |sibling| sibling.mode() & 0o040);
+    file.set_permissions(fs::Permissions::from_mode(mode | group_read))
 }
 
 #[cfg(test)]
@@ -276,11 +277,11 @@ mod tests {
     const NOW_MS: u64 = 1_800_000_000_000;
 
     #[test]
-    fn authority_is_made_once_and_keys_are_their_owners_alone() {
+    fn authority_is_created_once_and_keys_are_owner_only() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let made = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
-        assert_eq!(made.cluster_id(), [3; 16]);
+        let created = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
+        assert_eq!(created.cluster_id(), [3; 16]);
         let again = CertificateAuthority::create(path, [3; 16], NOW_MS).err().unwrap();
         assert!(matches!(again, CertificateError::AuthorityExists { .. }));
         let loaded = CertificateAuthority::load(path).unwrap();

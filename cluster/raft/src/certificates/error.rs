@@ -18,22 +18,17 @@ pub enum CertificateError {
         "{} already exists: the cluster already has a certificate authority (CA)",
         path.display()
     )]
-    AuthorityExists {
-        path: PathBuf,
-    },
+    AuthorityExists { path: PathBuf },
     /// A key or certificate could not be generated.
     #[error("cannot generate {what}")]
-    Make {
+    Generate {
         what: &'static str,
         #[source]
         source: rcgen::Error,
     },
     /// A file has invalid contents.
     #[error("{}: {problem}", path.display())]
-    Unusable {
-        path: PathBuf,
-        problem: String,
-    },
+    Unusable { path: PathBuf, problem: String },
     /// The certificate belongs to another node or cluster.
     #[error(
         "{} is for node {found_node} of cluster {found_cluster}, but this is node {node} of \
@@ -74,7 +69,7 @@ impl CertificateError {
     }
 
     /// Returns a `map_err` adapter for key and certificate generation.
-    pub(super) fn make(what: &'static str) -> impl FnOnce(rcgen::Error) -> Self {
-        move |source| Self::Make { what, source }
+    pub(super) fn generate(what: &'static str) -> impl FnOnce(rcgen::Error) -> Self {
+        move |source| Self::Generate { what, source }
     }
 }

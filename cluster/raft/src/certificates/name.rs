@@ -18,7 +18,7 @@ pub struct PeerName {
 
 impl PeerName {
     /// Returns the certificate's node name, or `None` unless it has exactly one.
-    pub(crate) fn of(certificate: &X509Certificate<'_>) -> Option<Self> {
+    pub(crate) fn from_certificate(certificate: &X509Certificate<'_>) -> Option<Self> {
         let names = certificate.subject_alternative_name().ok()??;
         let mut found = names.value.general_names.iter().filter_map(|name| match name {
             GeneralName::DNSName(name) => Self::parse(name),
@@ -32,7 +32,7 @@ impl PeerName {
 
     /// Returns the shared name that every node certificate also carries, for callers that do not
     /// yet know which node is at an address.
-    pub(crate) fn of_anybody(cluster_id: [u8; 16]) -> String {
+    pub(crate) fn any_node(cluster_id: [u8; 16]) -> String {
         format!("any.{}.{DOMAIN}", hex::encode(cluster_id))
     }
 
@@ -51,41 +51,44 @@ impl PeerName {
 
 /// The identity in a peer's CA-signed certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Shown {
+pub(crate) struct PeerCertificate {
     pub(crate) name: PeerName,
     /// Start of validity, in milliseconds since the Unix epoch.
     pub(crate) from_ms: u64,
 }
 
-impl Shown {
+impl PeerCertificate {
     /// Parses the leaf of a peer's certificate chain. Returns `None` if it does not identify a
     /// node.
-    pub(crate) fn by(certificates: Option<&[CertificateDer<'_>]>) -> Option<Self> {
+    pub(crate) fn from_chain(certificates: Option<&[CertificateDer<'_>]>) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(certificates?.first()?).ok()?;
-        Some(Self { name: PeerName::of(&certificate)?, from_ms: valid_from_ms(&certificate) })
+        Some(Self {
+            name: PeerName::from_certificate(&certificate)?,
+            from_ms: valid_from_ms(&certificate),
+        })
     }
 }
 
 /// Returns the certificate's additional host names and IP addresses, which are for use by other
 /// programs.
-pub(crate) fn further_names(certificate: &CertificateDer<'_>) -> Vec<String> {
+pub(crate) fn extra_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else {
         return Vec::new();
     };
     let Ok(Some(names)) = certificate.subject_alternative_name() else {
         return Vec::new();
     };
-    let mut further = Vec::new();
+    let mut extra = Vec::new();
     for name in &names.value.general_names {
         match name {
             GeneralName::DNSName(name) if !name.ends_with(DOMAIN) => {
-                further.push((*name).to_owned());
+                extra.push((*name).to_owned());
             }
-            GeneralName::IPAddress(bytes) => further.extend(address_text(bytes)),
+            GeneralName::IPAddress(bytes) => extra.extend(address_text(bytes)),
             _ => {}
         }
     }
-    further
+    extra
 }
 
 fn address_text(bytes: &[u8]) -> Option<String> {
@@ -114,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_back_and_other_spellings_are_not() {
+    fn only_canonical_names_are_parsed() {
         let name = PeerName { cluster_id: [0xab; 16], node_id: 12 };
         let text = name.to_string();
         assert_eq!(PeerName::parse(&text), Some(name));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use raftpool_ledger::Clock;
-use raftpool_ledger::text::tidy_pem;
+use raftpool_ledger::text::normalize_pem;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -17,7 +17,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
-use super::name::{PeerName, further_names, valid_from_ms};
+use super::name::{PeerName, extra_names, valid_from_ms};
 use super::tls::tls_configs;
 use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authority};
 use crate::Identity;
@@ -56,14 +56,14 @@ pub(crate) struct Material {
     node_expires_at_ms: u64,
     authority_expires_at_ms: u64,
     dns_names: Vec<String>,
-    stamp: Stamp,
+    fingerprint: Fingerprint,
 }
 
 /// Hashes of the files' contents.
 ///
 /// Modification time and size cannot detect a replacement: a renewed certificate has the same
 /// length as the old one, and timestamps can be coarse or fixed by the deployment tool.
-type Stamp = [Option<u64>; 4];
+type Fingerprint = [Option<u64>; 4];
 
 /// Returns the name in the node certificate in `directory`.
 ///
@@ -121,7 +121,11 @@ impl CertificateStore {
     }
 
     /// Saves a renewed certificate and its key, both as PEM. The next reload picks them up.
-    pub(crate) fn keep(&self, certificate: &str, key: &str) -> Result<(), CertificateError> {
+    pub(crate) fn save_renewed(
+        &self,
+        certificate: &str,
+        key: &str,
+    ) -> Result<(), CertificateError> {
         let Some(renewed) = &self.source.renewed else {
             return Ok(());
         };
@@ -164,7 +168,7 @@ impl CertificateStore {
     /// Fails like [`CertificateStore::open`]. The current certificates then remain in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
         let current = self.current.load();
-        if self.source.stamp() == current.stamp {
+        if self.source.fingerprint() == current.fingerprint {
             return Ok(false);
         }
         let next = Material::read(&self.source, self.identity, current.generation + 1)?;
@@ -173,7 +177,7 @@ impl CertificateStore {
     }
 
     /// Polls the files for changes indefinitely.
-    pub(crate) async fn follow(self: Arc<Self>) {
+    pub(crate) async fn watch_files(self: Arc<Self>) {
         let mut interval = every(POLL_INTERVAL);
         let mut failures: u32 = 0;
         loop {
@@ -211,7 +215,7 @@ impl Material {
         generation: u64,
     ) -> Result<Self, CertificateError> {
         // Hash the files before reading them, so that the next poll detects a change in between.
-        let stamp = source.stamp();
+        let fingerprint = source.fingerprint();
         let directory = &source.directory;
         let read = |name: &str| {
             let path = directory.join(name);
@@ -224,8 +228,8 @@ impl Material {
 
         let mut chain = parse_all(&certificate_path, &certificates)?;
         let trusted = parse_all(&authority_path, &authorities)?;
-        let given = x509(&certificate_path, &chain[0])?;
-        check_name(&certificate_path, &given, identity)?;
+        let provisioned = x509(&certificate_path, &chain[0])?;
+        check_name(&certificate_path, &provisioned, identity)?;
         let mut private_key = PrivateKeyDer::from_pem_slice(&key)
             .map_err(|error| CertificateError::unusable(key_path, error))?;
         if let Some(renewed) = source.renewed(identity, &chain[0], &trusted) {
@@ -250,8 +254,8 @@ impl Material {
             node_from_ms: valid_from_ms(&node),
             node_expires_at_ms,
             authority_expires_at_ms,
-            dns_names: further_names(&chain[0]),
-            stamp,
+            dns_names: extra_names(&chain[0]),
+            fingerprint,
         })
     }
 }
@@ -275,12 +279,13 @@ fn check_name(
 }
 
 fn name_of(path: &Path, certificate: &X509Certificate<'_>) -> Result<PeerName, CertificateError> {
-    PeerName::of(certificate)
+    PeerName::from_certificate(certificate)
         .ok_or_else(|| CertificateError::unusable(path, "does not identify a cluster node"))
 }
 
 fn parse_all(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&tidy_pem(pem)).collect();
+    let certificates: Result<Vec<_>, _> =
+        CertificateDer::pem_slice_iter(&normalize_pem(pem)).collect();
     let certificates = certificates.map_err(|error| CertificateError::unusable(path, error))?;
     match certificates.is_empty() {
         true => Err(CertificateError::unusable(path, "contains no certificate")),
@@ -300,9 +305,9 @@ fn expires_at_ms(certificate: &X509Certificate<'_>) -> u64 {
 }
 
 impl Source {
-    fn stamp(&self) -> Stamp {
-        let given = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
-        let [certificate, key, authority] = given.map(|name| Some(self.directory.join(name)));
+    fn fingerprint(&self) -> Fingerprint {
+        let provisioned = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
+        let [certificate, key, authority] = provisioned.map(|name| Some(self.directory.join(name)));
         [certificate, key, authority, self.renewed.clone()].map(|path| {
             let mut hasher = DefaultHasher::new();
             hasher.write(&fs::read(path?).ok()?);
@@ -315,7 +320,7 @@ impl Source {
     fn renewed(
         &self,
         identity: Identity,
-        given: &CertificateDer<'_>,
+        provisioned: &CertificateDer<'_>,
         trusted: &[CertificateDer<'static>],
     ) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
         let path = self.renewed.as_ref()?;
@@ -325,7 +330,7 @@ impl Source {
         let certificate = x509(path, &chain[0]).ok()?;
         check_name(path, &certificate, identity).ok()?;
         let from_ms = valid_from_ms(&certificate);
-        if from_ms <= valid_from_ms(&x509(path, given).ok()?) {
+        if from_ms <= valid_from_ms(&x509(path, provisioned).ok()?) {
             return None;
         }
         let mut roots = RootCertStore::empty();
@@ -355,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_of_another_node_or_cluster_are_refused_by_name() {
+    fn certificates_of_another_node_or_cluster_are_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let missing = CertificateStore::open(path, IDENTITY).err().unwrap();
@@ -374,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_do_not_fit_leave_the_old_ones_in_use() {
+    fn mismatched_files_keep_the_old_certificates_in_use() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         issue(path, [3; 16], 7);
@@ -392,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_the_same_time_and_size_are_taken_up() {
+    fn files_with_unchanged_mtime_and_size_are_reloaded() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let deploy = || {
@@ -411,10 +416,10 @@ mod tests {
     }
 
     #[test]
-    fn a_renewed_certificate_counts_while_it_is_newer_and_of_a_trusted_authority() {
+    fn renewed_certificate_is_used_only_if_newer_and_trusted() {
         const DAY_MS: u64 = 86_400_000;
         let root = tempfile::tempdir().unwrap();
-        let (given, data) = (root.path().join("given"), root.path().join("data"));
+        let (provisioned, data) = (root.path().join("given"), root.path().join("data"));
         fs::create_dir(&data).unwrap();
         let authority = |name: &str| {
             let path = root.path().join(name);
@@ -422,13 +427,13 @@ mod tests {
         };
         let (own, other) = (authority("own"), authority("other"));
         let names = ["pool.example", "10.0.0.7"];
-        own.issue(&given, 7, &names.map(str::to_owned), NOW_MS).unwrap();
-        let store = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
+        own.issue(&provisioned, 7, &names.map(str::to_owned), NOW_MS).unwrap();
+        let store = CertificateStore::open_renewed(&provisioned, &data, IDENTITY, None).unwrap();
         let renew = |authority: &CertificateAuthority, node_id, now_ms| {
             let key = rcgen::KeyPair::generate().unwrap();
             let public = rcgen::PublicKeyData::subject_public_key_info(&key);
-            let made = authority.renew(node_id, &public, store.dns_names(), now_ms).unwrap();
-            store.keep(&made, &key.serialize_pem()).unwrap();
+            let certificate = authority.renew(node_id, &public, store.dns_names(), now_ms).unwrap();
+            store.save_renewed(&certificate, &key.serialize_pem()).unwrap();
             store.reload().unwrap();
             (store.node_from_ms() + 3_600_000 - NOW_MS) / DAY_MS
         };
@@ -439,9 +444,9 @@ mod tests {
         assert_eq!(days, 30 + 90);
         assert_eq!(store.dns_names(), names);
         // The renewed certificate survives a restart, and is used until a newer one is provisioned.
-        let again = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
+        let again = CertificateStore::open_renewed(&provisioned, &data, IDENTITY, None).unwrap();
         assert_eq!(again.node_from_ms(), store.node_from_ms());
-        own.issue(&given, 7, &[], NOW_MS + 40 * DAY_MS).unwrap();
+        own.issue(&provisioned, 7, &[], NOW_MS + 40 * DAY_MS).unwrap();
         assert!(store.reload().unwrap());
         assert_eq!((store.node_from_ms() + 3_600_000 - NOW_MS) / DAY_MS, 40);
     }

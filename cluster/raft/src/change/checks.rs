@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Result, refused};
+use super::{Result, rejected};
 use crate::membership::Member;
 use crate::network::peer;
 
@@ -12,32 +12,32 @@ use crate::network::peer;
 /// learner. The next leader repairs that log like any other follower's.
 pub(super) fn has_own_log(node_id: u64, status: &peer::StatusResponse) -> bool {
     let mut members = status.members.iter();
-    let votes = members.any(|member| member.node_id == node_id && member.is_voter);
-    status.is_initialized && (votes || status.members.is_empty())
+    let is_voter = members.any(|member| member.node_id == node_id && member.is_voter);
+    status.is_initialized && (is_voter || status.members.is_empty())
 }
 
 /// Rejects the promotion of a node that the cluster would have to wait for.
 pub(super) fn check_caught_up(member: &Member) -> Result {
     let node_id = member.node_id;
-    if !member.is_heard() {
-        return refused(format!("node {node_id} is not responding"));
+    if !member.is_responsive() {
+        return rejected(format!("node {node_id} is not responding"));
     }
     match member.lag {
         Some(_) if member.has_caught_up() => Ok(()),
         Some(lag) => {
-            refused(format!("node {node_id} is {lag} entries behind: wait for it to catch up"))
+            rejected(format!("node {node_id} is {lag} entries behind: wait for it to catch up"))
         }
-        None => refused(format!(
+        None => rejected(format!(
             "the replication lag of node {node_id} is unknown: wait for it to catch up"
         )),
     }
 }
 
-pub(super) fn check_two(voters: &BTreeSet<u64>, is_forced: bool) -> Result {
+pub(super) fn check_not_two_voters(voters: &BTreeSet<u64>, is_forced: bool) -> Result {
     if voters.len() != 2 || is_forced {
         return Ok(());
     }
-    refused(
+    rejected(
         "a cluster with two voters is less available than one with a single voter, because it \
          stops if either fails (can be forced)",
     )
@@ -45,19 +45,19 @@ pub(super) fn check_two(voters: &BTreeSet<u64>, is_forced: bool) -> Result {
 
 /// Rejects a voter set in which no majority is responsive.
 pub(super) fn check_majority(members: &[Member], voters: &BTreeSet<u64>) -> Result {
-    let silent: Vec<_> = members
+    let unresponsive: Vec<_> = members
         .iter()
-        .filter(|member| voters.contains(&member.node_id) && !member.is_heard())
+        .filter(|member| voters.contains(&member.node_id) && !member.is_responsive())
         .map(|member| member.node_id.to_string())
         .collect();
-    let heard = voters.len() - silent.len();
-    if heard > voters.len() / 2 {
+    let responsive = voters.len() - unresponsive.len();
+    if responsive > voters.len() / 2 {
         return Ok(());
     }
-    refused(format!(
-        "the cluster would have {} voters, of which only {heard} respond; not responding: node {}",
+    rejected(format!(
+        "the cluster would have {} voters, of which only {responsive} respond; not responding: node {}",
         voters.len(),
-        silent.join(", ")
+        unresponsive.join(", ")
     ))
 }
 
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_log_that_a_node_was_not_given_as_a_learner_is_its_own() {
+    fn log_received_as_a_learner_is_not_the_nodes_own() {
         let member =
             |node_id, is_voter| peer::Member { node_id, is_voter, ..peer::Member::default() };
         let status = |is_initialized, members: &[peer::Member]| peer::StatusResponse {

@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{Result, refused};
+use super::{Result, rejected};
 use crate::leader::ChangeError;
 use crate::node::RaftNode;
 
 /// Time allowed for the new leader to take over.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum lag of a transfer target, in entries. This many replicate almost immediately.
-const HEIR_LAG_MAX: u64 = 100;
+const SUCCESSOR_LAG_MAX: u64 = 100;
 /// Time allowed for a target with more lag to catch up.
-const HEIR_PATIENCE: Duration = Duration::from_secs(2);
-const HEIR_INTERVAL: Duration = Duration::from_millis(20);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl RaftNode {
     /// Transfers leadership to the most up-to-date responsive voter, if this node is the leader.
@@ -22,11 +22,11 @@ impl RaftNode {
     /// Returns `false` if there is no such voter or the transfer fails. The other nodes then elect
     /// a leader after their usual timeout.
     pub async fn hand_over(&self) -> bool {
-        if !self.leads() {
+        if !self.is_leader() {
             return true;
         }
-        match self.heir() {
-            Some(heir) => self.transfer_here(heir).await.is_ok(),
+        match self.successor() {
+            Some(successor) => self.transfer_here(successor).await.is_ok(),
             None => false,
         }
     }
@@ -43,21 +43,21 @@ impl RaftNode {
         if leaving != self.config.identity.node_id {
             return Ok(());
         }
-        let Some(heir) = self.heir() else {
-            return refused("no other voter can take over");
+        let Some(successor) = self.successor() else {
+            return rejected("no other voter can take over");
         };
-        self.transfer_here(heir).await?;
-        let reason = format!("leadership was transferred to node {heir}");
-        Err(ChangeError::NotLed(reason))
+        self.transfer_here(successor).await?;
+        let reason = format!("leadership was transferred to node {successor}");
+        Err(ChangeError::NotLeader(reason))
     }
 
     /// Transfers leadership to the voter `to`.
     pub(super) async fn transfer_here(&self, to: u64) -> Result {
         let own_id = self.config.identity.node_id;
-        if to == own_id && self.leads() {
+        if to == own_id && self.is_leader() {
             return Ok(());
         }
-        self.wait_for_heir(to).await?;
+        self.wait_for_successor(to).await?;
         let triggered = self.raft.trigger().transfer_leader(to).await;
         triggered.map_err(|fatal| ChangeError::Unknown(fatal.to_string()))?;
         let mut leadership = self.leadership.clone();
@@ -72,39 +72,39 @@ impl RaftNode {
 
     /// Waits until `to` has nearly caught up. Once a transfer starts, the cluster has no leader
     /// until the target has the whole log.
-    async fn wait_for_heir(&self, to: u64) -> Result {
-        let deadline = Instant::now() + HEIR_PATIENCE;
+    async fn wait_for_successor(&self, to: u64) -> Result {
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         loop {
             let members = self.members_here();
             let Some(member) = members.iter().find(|member| member.node_id == to) else {
-                return refused(format!("node {to} is not a member"));
+                return rejected(format!("node {to} is not a member"));
             };
             if !member.is_voter {
-                return refused(format!("node {to} is not a voter: promote it first"));
+                return rejected(format!("node {to} is not a voter: promote it first"));
             }
-            if !member.is_heard() {
-                return refused(format!("node {to} is not responding"));
+            if !member.is_responsive() {
+                return rejected(format!("node {to} is not responding"));
             }
             match member.lag {
-                Some(lag) if lag <= HEIR_LAG_MAX => return Ok(()),
+                Some(lag) if lag <= SUCCESSOR_LAG_MAX => return Ok(()),
                 lag if Instant::now() >= deadline => {
                     let lag = lag.map_or("an unknown number of".to_owned(), |lag| lag.to_string());
-                    return refused(format!(
+                    return rejected(format!(
                         "node {to} is {lag} entries behind, and the cluster would have no leader \
                          until it catches up: wait and try again"
                     ));
                 }
-                _ => tokio::time::sleep(HEIR_INTERVAL).await,
+                _ => tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await,
             }
         }
     }
 
     /// Returns the responsive voter with the highest matched index, excluding this node.
-    fn heir(&self) -> Option<u64> {
+    fn successor(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let members = self.members_here().into_iter();
         members
-            .filter(|member| member.is_voter && member.node_id != own_id && member.is_heard())
+            .filter(|member| member.is_voter && member.node_id != own_id && member.is_responsive())
             .max_by_key(|member| member.matched_index)
             .map(|member| member.node_id)
     }

@@ -13,9 +13,9 @@ const KEPT_MAX: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Finding {
     /// A majority of voters agree on a digest other than this node's.
-    OwnIsWrong { index: u64, own: Digest, theirs: Digest, nodes: Vec<u64> },
+    SelfDiverged { index: u64, own: Digest, theirs: Digest, nodes: Vec<u64> },
     /// A peer differs from this node, and a majority of voters agree with this node.
-    PeerIsWrong(Difference),
+    PeerDiverged(Difference),
     /// A peer differs from this node, and no digest has a known majority of voters.
     Undecided(Difference),
 }
@@ -31,7 +31,7 @@ pub(super) struct Difference {
 
 /// The result of one comparison round.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Judgement {
+pub(super) struct Evaluation {
     /// Differences that were not reported before.
     pub(super) findings: Vec<Finding>,
     /// Highest index at which all responding peers agree with this node.
@@ -44,7 +44,7 @@ pub(super) struct Judgement {
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
     /// Digests by node and index.
-    told_by: BTreeMap<u64, BTreeMap<u64, Digest>>,
+    peer_digests: BTreeMap<u64, BTreeMap<u64, Digest>>,
     /// Highest index at which a difference was reported, by peer.
     reported: BTreeMap<u64, u64>,
     /// Peers that differed without a majority in the previous round. Such a difference is reported
@@ -53,7 +53,7 @@ pub(super) struct Comparison {
 }
 
 /// The nodes grouped by their digest at one index.
-struct Groups {
+struct DigestGroups {
     own: Digest,
     by_digest: BTreeMap<Digest, Vec<u64>>,
 }
@@ -61,39 +61,41 @@ struct Groups {
 impl Comparison {
     /// Records one round of responses from the other members and evaluates them against this node's
     /// checkpoints. `None` means that a member did not respond.
-    pub(super) fn judge(
+    pub(super) fn evaluate(
         &mut self,
         own_id: u64,
         voters: &BTreeSet<u64>,
         own: &[Checkpoint],
-        answers: BTreeMap<u64, Option<Vec<Checkpoint>>>,
-    ) -> Judgement {
+        responses: BTreeMap<u64, Option<Vec<Checkpoint>>>,
+    ) -> Evaluation {
         // Discard the digests of former members.
-        self.told_by.retain(|node, _| answers.contains_key(node));
-        let answered: Vec<u64> =
-            answers.iter().filter_map(|(node, answer)| answer.as_ref().map(|_| *node)).collect();
-        for (node, checkpoints) in answers {
-            self.note(node, checkpoints.unwrap_or_default());
+        self.peer_digests.retain(|node, _| responses.contains_key(node));
+        let responders: Vec<u64> = responses
+            .iter()
+            .filter_map(|(node, response)| response.as_ref().map(|_| *node))
+            .collect();
+        for (node, checkpoints) in responses {
+            self.record(node, checkpoints.unwrap_or_default());
         }
-        let mut judgement = Judgement::default();
+        let mut evaluation = Evaluation::default();
         let (mut decided, mut undecided) = (BTreeMap::new(), BTreeMap::new());
         for checkpoint in own {
             let groups = self.groups(own_id, *checkpoint);
-            if self.all_agree(&answered, *checkpoint) {
-                judgement.agreed_index = Some(checkpoint.index);
+            if self.all_agree(&responders, *checkpoint) {
+                evaluation.agreed_index = Some(checkpoint.index);
             }
             let majority = groups.majority(voters);
             match majority {
                 Some((theirs, nodes)) if theirs != groups.own => {
-                    judgement.findings = vec![Finding::OwnIsWrong {
+                    evaluation.findings = vec![Finding::SelfDiverged {
                         index: checkpoint.index,
                         own: groups.own,
                         theirs,
                         nodes,
                     }];
-                    return judgement;
+                    return evaluation;
                 }
-                Some(_) => judgement.confirmed_index = Some(checkpoint.index),
+                Some(_) => evaluation.confirmed_index = Some(checkpoint.index),
                 None => {}
             }
             for difference in groups.differences(checkpoint.index) {
@@ -104,35 +106,35 @@ impl Comparison {
                 newest.insert(difference.node_id, difference);
             }
         }
-        judgement.findings = self.unreported(&decided, undecided);
-        judgement
+        evaluation.findings = self.unreported(&decided, undecided);
+        evaluation
     }
 
-    fn note(&mut self, node: u64, checkpoints: Vec<Checkpoint>) {
-        let digests = self.told_by.entry(node).or_default();
+    fn record(&mut self, node: u64, checkpoints: Vec<Checkpoint>) {
+        let digests = self.peer_digests.entry(node).or_default();
         digests.extend(checkpoints.iter().map(|each| (each.index, each.digest)));
         while digests.len() > KEPT_MAX {
             digests.pop_first();
         }
     }
 
-    fn groups(&self, own_id: u64, own: Checkpoint) -> Groups {
+    fn groups(&self, own_id: u64, own: Checkpoint) -> DigestGroups {
         let mut by_digest = BTreeMap::from([(own.digest, vec![own_id])]);
-        for (node, digests) in &self.told_by {
+        for (node, digests) in &self.peer_digests {
             if let Some(digest) = digests.get(&own.index) {
                 by_digest.entry(*digest).or_default().push(*node);
             }
         }
         let own = own.digest;
-        Groups { own, by_digest }
+        DigestGroups { own, by_digest }
     }
 
-    fn all_agree(&self, answered: &[u64], own: Checkpoint) -> bool {
+    fn all_agree(&self, responders: &[u64], own: Checkpoint) -> bool {
         let agrees = |node: &u64| {
-            let digests = self.told_by.get(node);
+            let digests = self.peer_digests.get(node);
             digests.and_then(|digests| digests.get(&own.index)) == Some(&own.digest)
         };
-        !answered.is_empty() && answered.iter().all(agrees)
+        !responders.is_empty() && responders.iter().all(agrees)
     }
 
     /// Returns the latest difference with each peer, unless it was already reported.
@@ -146,23 +148,23 @@ impl Comparison {
         let suspected = std::mem::take(&mut self.suspected);
         self.suspected = undecided.keys().copied().collect();
         undecided.retain(|node, _| suspected.contains(node));
-        let decided = decided.values().copied().map(Finding::PeerIsWrong);
+        let decided = decided.values().copied().map(Finding::PeerDiverged);
         let undecided = undecided.into_values().map(Finding::Undecided);
         let mut findings: Vec<_> = decided.chain(undecided).collect();
         findings.retain(|finding| match finding {
-            Finding::PeerIsWrong(difference) | Finding::Undecided(difference) => {
+            Finding::PeerDiverged(difference) | Finding::Undecided(difference) => {
                 let newest = self.reported.entry(difference.node_id).or_default();
                 let is_new = *newest < difference.index;
                 *newest = difference.index.max(*newest);
                 is_new
             }
-            Finding::OwnIsWrong { .. } => true,
+            Finding::SelfDiverged { .. } => true,
         });
         findings
     }
 }
 
-impl Groups {
+impl DigestGroups {
     /// Returns the digest that a majority of voters have, and all nodes that have it.
     fn majority(&self, voters: &BTreeSet<u64>) -> Option<(Digest, Vec<u64>)> {
         self.by_digest.iter().find_map(|(digest, nodes)| {

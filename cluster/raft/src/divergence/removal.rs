@@ -10,7 +10,7 @@ use crate::network::peer;
 
 /// One node's view of the membership.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct MembersKnown {
+pub(crate) struct MembershipView {
     /// Index of the membership entry, or 0 if there is none.
     index: u64,
     applied_index: u64,
@@ -19,8 +19,8 @@ pub(crate) struct MembersKnown {
     ids: BTreeSet<u64>,
 }
 
-impl MembersKnown {
-    pub(crate) fn here(metrics: &RaftMetrics<TypeConfig>) -> Self {
+impl MembershipView {
+    pub(crate) fn from_metrics(metrics: &RaftMetrics<TypeConfig>) -> Self {
         let stored = &metrics.membership_config;
         let nodes = || stored.membership().nodes();
         Self {
@@ -31,7 +31,7 @@ impl MembersKnown {
         }
     }
 
-    pub(crate) fn told(status: &peer::StatusResponse) -> Self {
+    pub(crate) fn from_status(status: &peer::StatusResponse) -> Self {
         Self {
             index: status.members_index,
             applied_index: status.applied_index,
@@ -47,9 +47,9 @@ impl MembersKnown {
     /// be rolled back.
     pub(crate) fn removal_of(&self, node_id: u64) -> Option<u64> {
         let is_committed = self.index > 0 && self.applied_index >= self.index;
-        let was_given = self.ids_up_to >= node_id;
+        let was_assigned = self.ids_up_to >= node_id;
         let is_missing = !self.ids.is_empty() && !self.ids.contains(&node_id);
-        (is_committed && was_given && is_missing).then_some(self.index)
+        (is_committed && was_assigned && is_missing).then_some(self.index)
     }
 }
 
@@ -57,13 +57,13 @@ impl MembersKnown {
 mod tests {
     use super::*;
 
-    fn known(ids: &[u64], ids_up_to: u64, index: u64, applied_index: u64) -> MembersKnown {
-        MembersKnown { index, applied_index, ids_up_to, ids: ids.iter().copied().collect() }
+    fn known(ids: &[u64], ids_up_to: u64, index: u64, applied_index: u64) -> MembershipView {
+        MembershipView { index, applied_index, ids_up_to, ids: ids.iter().copied().collect() }
     }
 
     #[test]
-    fn only_committed_members_that_lack_a_given_id_tell_of_a_removal() {
-        let removal = |known: MembersKnown| known.removal_of(3);
+    fn removal_requires_a_committed_membership_without_an_assigned_id() {
+        let removal = |known: MembershipView| known.removal_of(3);
         assert_eq!(removal(known(&[1, 2], 3, 30, 30)), Some(30));
         assert_eq!(removal(known(&[1, 2, 4], 4, 30, 50)), Some(30));
         assert_eq!(removal(known(&[1, 2, 3], 3, 30, 30)), None);

@@ -18,20 +18,20 @@ use tonic::{Code, Request, Response, Status};
 use tower::Service;
 
 use super::dial::{DialError, Dialer};
-use super::envelope::ANYBODY;
+use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
 use super::{MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerName, Shown};
+use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
 use crate::error::chain;
-use crate::roster::Roster;
+use crate::member_registry::MemberRegistry;
 
 /// Timeout for establishing a connection, including DNS, TCP and TLS.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_500);
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
 /// After a missed deadline, a channel is discarded if it has been idle this long. A shorter time
 /// would cut off connections that are still being established or are waiting for a slow disk.
-const SILENT_MAX: Duration = Duration::from_millis(500);
+const IDLE_MAX: Duration = Duration::from_millis(500);
 
 /// The kind of traffic on a channel. Each kind has its own channel, so that large messages do not
 /// delay small ones.
@@ -58,34 +58,37 @@ impl Purpose {
 
 /// A failed call to another node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AskError {
+pub enum PeerRpcError {
     /// The request was not sent.
     #[error("{0}")]
     NotSent(String),
     /// The node rejected the request.
     #[error("{0}")]
-    Refused(String),
+    Rejected(String),
     /// No response arrived. The request may have been executed.
     #[error("{0}")]
-    NoAnswer(String),
+    NoResponse(String),
 }
 
-impl AskError {
+impl PeerRpcError {
     /// Creates a [`Self::NoResponse`] error for a peer.
-    pub(super) fn silent((target, address): (u64, &str), reason: &str) -> Self {
-        Self::NoAnswer(format!("no response from node {target} at {address}: {reason}"))
+    pub(super) fn unresponsive((target, address): (u64, &str), reason: &str) -> Self {
+        Self::NoResponse(format!("no response from node {target} at {address}: {reason}"))
     }
 }
 
 /// A method of the generated client, such as `PeerClient::status`.
 pub(crate) trait Method<Q, A>:
-    AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>
+    AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> RpcResult<A>
 {
 }
 
-impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>> Method<Q, A> for M {}
+impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> RpcResult<A>> Method<Q, A>
+    for M
+{
+}
 
-pub(super) type Answer<A> = Result<Response<A>, Status>;
+pub(super) type RpcResult<A> = Result<Response<A>, Status>;
 
 /// A node's channels to its peers.
 pub(crate) struct Channels {
@@ -93,7 +96,7 @@ pub(crate) struct Channels {
     /// Distinguishes this process from others with the same identity.
     instance: u64,
     certificates: Arc<CertificateStore>,
-    roster: Arc<Roster>,
+    registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
     slots: Mutex<HashMap<(u64, Purpose), Slot>>,
 }
@@ -106,9 +109,9 @@ struct Slot {
     /// The certificate generation with which the channel was created.
     generation: u64,
     /// When the channel was created or last received a response.
-    heard_at: Instant,
+    last_active_at: Instant,
     /// Whether the channel has ever received a response. Until then, it may still be connecting.
-    is_heard: bool,
+    has_responded: bool,
 }
 
 /// A handle to a channel, for one call.
@@ -125,14 +128,14 @@ impl Channels {
         identity: Identity,
         instance: u64,
         certificates: Arc<CertificateStore>,
-        roster: Arc<Roster>,
+        registry: Arc<MemberRegistry>,
         dialer: Dialer,
     ) -> Self {
         Self {
             identity,
             instance,
             certificates,
-            roster,
+            registry,
             dialer: Arc::new(dialer),
             slots: Mutex::default(),
         }
@@ -146,19 +149,19 @@ impl Channels {
         deadline: Duration,
         message: Q,
         method: impl Method<Q, A>,
-    ) -> Result<A, AskError> {
+    ) -> Result<A, PeerRpcError> {
         let until = Instant::now() + deadline;
         let link = self.link((target, address), purpose, until).await?;
         let mut request = Request::new(message);
-        envelope::address(&mut request, self.identity, target);
-        envelope::sign(&mut request, self.instance);
+        envelope::set_route(&mut request, self.identity, target);
+        envelope::set_instance(&mut request, self.instance);
         match tokio::time::timeout_at(until, method(&mut link.client.clone(), request)).await {
             Ok(Ok(response)) => {
-                self.heard(&link);
+                self.record_response(&link);
                 Ok(response.into_inner())
             }
-            Ok(Err(status)) => Err(self.failed(&link, &status)),
-            Err(_) => Err(self.late(&link, deadline)),
+            Ok(Err(status)) => Err(self.on_error(&link, &status)),
+            Err(_) => Err(self.on_timeout(&link, deadline)),
         }
     }
 
@@ -171,7 +174,7 @@ impl Channels {
         (target, address): (u64, &str),
         purpose: Purpose,
         until: Instant,
-    ) -> Result<Link, AskError> {
+    ) -> Result<Link, PeerRpcError> {
         let material = self.certificates.current();
         let generation = material.generation;
         let link = |channel| Link {
@@ -189,7 +192,7 @@ impl Channels {
             return Ok(link(slot.channel.clone()));
         }
         let not_sent = |reason: String| {
-            AskError::NotSent(format!("node {target} at {address} is unreachable: {reason}"))
+            PeerRpcError::NotSent(format!("node {target} at {address} is unreachable: {reason}"))
         };
         if address.is_empty() {
             return Err(not_sent("its address is unknown".to_owned()));
@@ -210,15 +213,15 @@ impl Channels {
             false => endpoint.connect_with_connector_lazy(connector),
         };
         // Do not cache the channel: later calls address the node by its ID.
-        if target == ANYBODY {
+        if target == ANY_NODE {
             return Ok(link(channel));
         }
         let slot = Slot {
             channel: channel.clone(),
             address: address.to_owned(),
             generation,
-            heard_at: Instant::now(),
-            is_heard: false,
+            last_active_at: Instant::now(),
+            has_responded: false,
         };
         self.slots.lock().insert((target, purpose), slot);
         Ok(link(channel))
@@ -226,7 +229,7 @@ impl Channels {
 
     /// Returns whether `address` refuses connections, which means that the host is up but nothing
     /// is listening.
-    pub(crate) async fn is_refused_by(&self, address: &str) -> bool {
+    pub(crate) async fn is_connection_refused(&self, address: &str) -> bool {
         matches!(
             self.dialer.dial(address).await,
             Err(DialError::Connect { source, .. }) if source.kind() == ErrorKind::ConnectionRefused
@@ -237,7 +240,7 @@ impl Channels {
     fn name_of(&self, target: u64) -> String {
         let cluster_id = self.identity.cluster_id;
         match target {
-            ANYBODY => PeerName::of_anybody(cluster_id),
+            ANY_NODE => PeerName::any_node(cluster_id),
             node_id => PeerName { cluster_id, node_id }.to_string(),
         }
     }
@@ -256,51 +259,55 @@ impl Channels {
     + Send
     + use<> {
         let (dialer, address) = (self.dialer.clone(), address.to_owned());
-        let roster = self.roster.clone();
+        let registry = self.registry.clone();
         tower::service_fn(move |_| {
             let (dialer, address) = (dialer.clone(), address.clone());
-            let (tls, server, roster) = (tls.clone(), server.clone(), roster.clone());
+            let (tls, server, registry) = (tls.clone(), server.clone(), registry.clone());
             async move {
                 let stream = dialer.dial(&address).await?;
                 let stream = tls.connect(server, stream).await?;
-                let shown = Shown::by(stream.get_ref().1.peer_certificates());
-                let shown = shown.ok_or("its certificate does not identify a node")?;
-                roster.check_certificate(shown.name.node_id, shown.from_ms)?;
+                let certificate =
+                    PeerCertificate::from_chain(stream.get_ref().1.peer_certificates());
+                let certificate = certificate.ok_or("its certificate does not identify a node")?;
+                registry.check_certificate(certificate.name.node_id, certificate.from_ms)?;
                 Ok::<_, BoxError>(TokioIo::new(stream))
             }
         })
     }
 
-    pub(crate) fn heard(&self, link: &Link) {
+    pub(crate) fn record_response(&self, link: &Link) {
         if let Some(slot) = self.slots.lock().get_mut(&(link.target, link.purpose)) {
-            slot.heard_at = Instant::now();
-            slot.is_heard = true;
+            slot.last_active_at = Instant::now();
+            slot.has_responded = true;
         }
     }
 
     /// Converts a failed call's status into an error, and discards the channel if the transport
     /// failed.
-    pub(crate) fn failed(&self, link: &Link, status: &Status) -> AskError {
+    pub(crate) fn on_error(&self, link: &Link, status: &Status) -> PeerRpcError {
         let peer = (link.target, link.address.as_str());
         if let Some(source) = std::error::Error::source(status) {
             self.discard(link, Duration::ZERO);
-            return AskError::silent(peer, &chain(source));
+            return PeerRpcError::unresponsive(peer, &chain(source));
         }
-        self.heard(link);
+        self.record_response(link);
         let reason = status.message();
         match status.code() {
             Code::FailedPrecondition | Code::InvalidArgument | Code::PermissionDenied => {
-                AskError::Refused(format!("node {} rejected the request: {reason}", link.target))
+                PeerRpcError::Rejected(format!(
+                    "node {} rejected the request: {reason}",
+                    link.target
+                ))
             }
-            _ => AskError::silent(peer, reason),
+            _ => PeerRpcError::unresponsive(peer, reason),
         }
     }
 
     /// Returns the error for a missed deadline, and discards the channel if it is idle.
-    pub(crate) fn late(&self, link: &Link, deadline: Duration) -> AskError {
-        self.discard(link, SILENT_MAX);
+    pub(crate) fn on_timeout(&self, link: &Link, deadline: Duration) -> PeerRpcError {
+        self.discard(link, IDLE_MAX);
         let reason = format!("timed out after {} ms", deadline.as_millis());
-        AskError::silent((link.target, &link.address), &reason)
+        PeerRpcError::unresponsive((link.target, &link.address), &reason)
     }
 
     pub(crate) fn identity(&self) -> Identity {
@@ -309,18 +316,18 @@ impl Channels {
 
     /// Discards the channel if it has been idle for the given time. The next call creates a new
     /// one.
-    fn discard(&self, link: &Link, silent: Duration) {
+    fn discard(&self, link: &Link, unresponsive: Duration) {
         let mut slots = self.slots.lock();
         let key = (link.target, link.purpose);
         let is_same = |slot: &Slot| {
             // Over a high-latency link, connecting can take several heartbeat deadlines.
-            let silent = match slot.is_heard || silent.is_zero() {
-                true => silent,
+            let unresponsive = match slot.has_responded || unresponsive.is_zero() {
+                true => unresponsive,
                 false => CONNECT_TIMEOUT,
             };
             slot.address == link.address
                 && slot.generation == link.generation
-                && slot.heard_at.elapsed() >= silent
+                && slot.last_active_at.elapsed() >= unresponsive
         };
         if slots.get(&key).is_some_and(is_same) {
             slots.remove(&key);

@@ -15,7 +15,7 @@ use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
-use crate::roster::Roster;
+use crate::member_registry::MemberRegistry;
 
 /// Minimum timeout for replicating entries, which can take longer than a heartbeat.
 const ENTRIES_TIMEOUT: Duration = Duration::from_secs(2);
@@ -26,7 +26,7 @@ pub(crate) struct Network {
     /// `None` on a standalone node.
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) snapshot_bytes_per_second: u64,
-    pub(crate) roster: Arc<Roster>,
+    pub(crate) registry: Arc<MemberRegistry>,
 }
 
 /// A client for one peer.
@@ -71,7 +71,7 @@ impl Client {
 
     /// Returns the peer's current address. openraft keeps using a client after the peer moves.
     fn address(&self) -> String {
-        self.network.roster.way_to(self.target, &self.address)
+        self.network.registry.dial_address(self.target, &self.address)
     }
 
     async fn call<Q, A>(
@@ -88,7 +88,7 @@ impl Client {
     }
 }
 
-fn unreadable(status: Status) -> RPCError<TypeConfig> {
+fn invalid_response(status: Status) -> RPCError<TypeConfig> {
     Unreachable::from_string(status.message()).into()
 }
 
@@ -105,8 +105,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
             _ => option.hard_ttl().max(ENTRIES_TIMEOUT),
         };
         let message = convert::append_message(&request);
-        let answer = self.call(self.purpose, deadline, message, PeerClient::append_entries);
-        convert::append_response(answer.await?).map_err(unreadable)
+        let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);
+        convert::append_response(response.await?).map_err(invalid_response)
     }
 
     async fn vote(
@@ -115,8 +115,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
-        let answer = self.call(Purpose::Control, ttl, message, PeerClient::vote);
-        convert::vote_response(&answer.await?).map_err(unreadable)
+        let response = self.call(Purpose::Control, ttl, message, PeerClient::vote);
+        convert::vote_response(&response.await?).map_err(invalid_response)
     }
 
     // openraft's default implementation would grant the vote on the peer's behalf.
@@ -126,8 +126,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
-        let answer = self.call(Purpose::Control, ttl, message, PeerClient::pre_vote);
-        convert::vote_response(&answer.await?).map_err(unreadable)
+        let response = self.call(Purpose::Control, ttl, message, PeerClient::pre_vote);
+        convert::vote_response(&response.await?).map_err(invalid_response)
     }
 
     async fn full_snapshot(
@@ -166,8 +166,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let (ttl, message) = (option.hard_ttl(), convert::transfer_message(&request));
-        let answer = self.call(Purpose::Control, ttl, message, PeerClient::transfer_leader);
-        match answer.await?.result {
+        let response = self.call(Purpose::Control, ttl, message, PeerClient::transfer_leader);
+        match response.await?.result {
             Some(peer::transfer_leader_response::Result::Accepted(_)) => Ok(Ok(())),
             // Reported as unreachable, because openraft's rejection type requires the peer's vote
             // and log position.

@@ -16,7 +16,7 @@ use crate::membership::Member;
 
 /// Converts a decoding error into a status. The message was corrupted in transit or came from an
 /// incompatible binary.
-pub(super) fn unreadable(error: StoreError) -> Status {
+pub(super) fn decode_error(error: StoreError) -> Status {
     Status::invalid_argument(crate::error::chain(&error))
 }
 
@@ -25,7 +25,7 @@ pub(super) fn vote_bytes(vote: &Vote) -> Bytes {
 }
 
 pub(super) fn vote_of(bytes: &[u8]) -> Result<Vote, Status> {
-    decode_vote(bytes).map_err(unreadable)
+    decode_vote(bytes).map_err(decode_error)
 }
 
 pub(super) fn log_id_bytes(log_id: Option<&LogId>) -> Bytes {
@@ -35,7 +35,7 @@ pub(super) fn log_id_bytes(log_id: Option<&LogId>) -> Bytes {
 pub(super) fn log_id_of(bytes: &[u8]) -> Result<Option<LogId>, Status> {
     match bytes.is_empty() {
         true => Ok(None),
-        false => decode_log_id("log position", bytes).map(Some).map_err(unreadable),
+        false => decode_log_id("log position", bytes).map(Some).map_err(decode_error),
     }
 }
 
@@ -59,18 +59,18 @@ pub(super) fn append_request(
     let request: AppendEntriesRequest<TypeConfig> = AppendEntriesRequest {
         vote: vote_of(&message.vote)?,
         prev_log_id: log_id_of(&message.prev_log_id)?,
-        entries: entries.map_err(unreadable)?,
+        entries: entries.map_err(decode_error)?,
         leader_commit: log_id_of(&message.leader_commit)?,
     };
     let next = request.prev_log_id.map_or(0, |log_id| log_id.index() + 1);
-    let mut placed = (next..).zip(&request.entries);
-    if placed.any(|(index, entry)| entry.log_id.index() != index) {
+    let mut indexed = (next..).zip(&request.entries);
+    if indexed.any(|(index, entry)| entry.log_id.index() != index) {
         return Err(Status::invalid_argument("the entries are not contiguous"));
     }
     Ok(request)
 }
 
-pub(super) fn append_answer(
+pub(super) fn append_response_message(
     response: &AppendEntriesResponse<TypeConfig>,
 ) -> peer::AppendEntriesResponse {
     let result = match response {
@@ -85,9 +85,9 @@ pub(super) fn append_answer(
 }
 
 pub(super) fn append_response(
-    answer: peer::AppendEntriesResponse,
+    message: peer::AppendEntriesResponse,
 ) -> Result<AppendEntriesResponse<TypeConfig>, Status> {
-    Ok(match answer.result {
+    Ok(match message.result {
         Some(AppendResult::Success(_)) => AppendEntriesResponse::Success,
         Some(AppendResult::PartialSuccess(log_id)) => {
             AppendEntriesResponse::PartialSuccess(log_id_of(&log_id)?)
@@ -112,7 +112,7 @@ pub(super) fn vote_request(message: &peer::VoteRequest) -> Result<VoteRequest<Ty
     Ok(request)
 }
 
-pub(super) fn vote_answer(response: &VoteResponse<TypeConfig>) -> peer::VoteResponse {
+pub(super) fn vote_response_message(response: &VoteResponse<TypeConfig>) -> peer::VoteResponse {
     peer::VoteResponse {
         vote: vote_bytes(&response.vote),
         is_granted: response.vote_granted,
@@ -121,12 +121,12 @@ pub(super) fn vote_answer(response: &VoteResponse<TypeConfig>) -> peer::VoteResp
 }
 
 pub(super) fn vote_response(
-    answer: &peer::VoteResponse,
+    message: &peer::VoteResponse,
 ) -> Result<VoteResponse<TypeConfig>, Status> {
     Ok(VoteResponse::new(
-        vote_of(&answer.vote)?,
-        log_id_of(&answer.last_log_id)?,
-        answer.is_granted,
+        vote_of(&message.vote)?,
+        log_id_of(&message.last_log_id)?,
+        message.is_granted,
     ))
 }
 
@@ -156,7 +156,7 @@ pub(crate) fn member_message(member: &Member) -> peer::Member {
         address: member.address.clone(),
         is_voter: member.is_voter,
         matched_index: member.matched_index,
-        silent_ms: member.silent_ms,
+        silent_ms: member.since_contact_ms,
         lag: member.lag,
         is_leader: member.is_leader,
     }
@@ -168,7 +168,7 @@ pub(crate) fn member_of(message: peer::Member) -> Member {
         address: message.address,
         is_voter: message.is_voter,
         matched_index: message.matched_index,
-        silent_ms: message.silent_ms,
+        since_contact_ms: message.silent_ms,
         lag: message.lag,
         is_leader: message.is_leader,
     }
@@ -191,12 +191,13 @@ pub(crate) fn checkpoint_messages(checkpoints: &[Checkpoint]) -> Vec<peer::Check
 
 /// Decodes the checkpoints in a status response, skipping malformed digests.
 pub(crate) fn checkpoints_of(status: &peer::StatusResponse) -> Vec<Checkpoint> {
-    let told = status.checkpoints.iter();
-    told.filter_map(|checkpoint| {
-        Some(Checkpoint {
-            index: checkpoint.index,
-            digest: checkpoint.digest.as_ref().try_into().ok()?,
+    let reported = status.checkpoints.iter();
+    reported
+        .filter_map(|checkpoint| {
+            Some(Checkpoint {
+                index: checkpoint.index,
+                digest: checkpoint.digest.as_ref().try_into().ok()?,
+            })
         })
-    })
-    .collect()
+        .collect()
 }

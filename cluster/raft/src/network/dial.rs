@@ -28,7 +28,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long DNS responses and the host's resolver files are cached. Connections are made in bursts,
 /// which then share one lookup.
-const BELIEVED_FOR: Duration = Duration::from_secs(2);
+const CACHE_TTL: Duration = Duration::from_secs(2);
 
 /// A peer's address as operators configure it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,7 +102,7 @@ pub(crate) enum DialError {
 /// A peer's address could not be resolved.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot resolve {address}")]
-pub struct UnknownPeer {
+pub struct ResolvePeerError {
     address: String,
     #[source]
     source: DialError,
@@ -113,11 +113,11 @@ pub struct UnknownPeer {
 /// # Errors
 ///
 /// Fails if the address is invalid or resolves to nothing.
-pub async fn look_up_peer(address: &str) -> Result<Vec<SocketAddr>, UnknownPeer> {
-    let unknown = |source| UnknownPeer { address: address.to_owned(), source };
+pub async fn resolve_peer(address: &str) -> Result<Vec<SocketAddr>, ResolvePeerError> {
+    let unknown = |source| ResolvePeerError { address: address.to_owned(), source };
     let dialer = Dialer::new(None)
         .map_err(|source| unknown(DialError::Resolve { name: address.to_owned(), source }))?;
-    let found = dialer.look_up(address).await.map_err(unknown)?;
+    let found = dialer.resolve(address).await.map_err(unknown)?;
     match found.is_empty() {
         true => Err(unknown(DialError::NoAddress { name: address.to_owned() })),
         false => Ok(found),
@@ -125,17 +125,17 @@ pub async fn look_up_peer(address: &str) -> Result<Vec<SocketAddr>, UnknownPeer>
 }
 
 /// Creates a resolver from the current contents of the host's resolver files.
-type MakeResolver = Box<dyn Fn() -> Result<TokioResolver, NetError> + Send + Sync>;
+type ResolverFactory = Box<dyn Fn() -> Result<TokioResolver, NetError> + Send + Sync>;
 
 /// Opens TCP connections to peers.
 pub(crate) struct Dialer {
-    make_resolver: MakeResolver,
+    create_resolver: ResolverFactory,
     /// The resolver and its creation time. A resolver reads the host's files only once and caches
     /// responses for their full TTL, so it is replaced periodically.
     resolver: Mutex<(TokioResolver, Instant)>,
     /// The last address that accepted a connection, by name, as a fallback when resolution fails.
     /// This is safe because the peer must still authenticate.
-    answered: Mutex<HashMap<String, SocketAddr>>,
+    last_connected: Mutex<HashMap<String, SocketAddr>>,
     connect_from: Option<IpAddr>,
 }
 
@@ -146,21 +146,24 @@ impl Dialer {
         if let Err(error) = TokioResolver::builder_tokio() {
             tracing::warn!(%error, "no name servers are configured; using only the hosts file");
         }
-        let of_this_host = || {
+        let system_resolver = || {
             let builder = TokioResolver::builder_tokio().unwrap_or_else(|_| {
                 let config = ResolverConfig::from_parts(None, Vec::new(), Vec::new());
                 TokioResolver::builder_with_config(config, TokioRuntimeProvider::default())
             });
             builder.build()
         };
-        Self::with(Box::new(of_this_host), connect_from)
+        Self::with_resolver(Box::new(system_resolver), connect_from)
     }
 
-    fn with(make_resolver: MakeResolver, connect_from: Option<IpAddr>) -> Result<Self, NetError> {
+    fn with_resolver(
+        create_resolver: ResolverFactory,
+        connect_from: Option<IpAddr>,
+    ) -> Result<Self, NetError> {
         Ok(Self {
-            resolver: Mutex::new((make_resolver()?, Instant::now())),
-            make_resolver,
-            answered: Mutex::default(),
+            resolver: Mutex::new((create_resolver()?, Instant::now())),
+            create_resolver,
+            last_connected: Mutex::default(),
             connect_from,
         })
     }
@@ -169,8 +172,8 @@ impl Dialer {
     /// cannot be read, the previous resolver is kept.
     fn resolver(&self) -> TokioResolver {
         let mut resolver = self.resolver.lock();
-        if resolver.1.elapsed() >= BELIEVED_FOR
-            && let Ok(new) = (self.make_resolver)()
+        if resolver.1.elapsed() >= CACHE_TTL
+            && let Ok(new) = (self.create_resolver)()
         {
             *resolver = (new, Instant::now());
         }
@@ -180,15 +183,15 @@ impl Dialer {
     /// Connects to the first resolved address that accepts a connection.
     pub(crate) async fn dial(&self, name: &str) -> Result<TcpStream, DialError> {
         let mut failure = DialError::NoAddress { name: name.to_owned() };
-        let last = self.answered.lock().get(name).copied();
-        let addresses = match (self.look_up(name).await, last) {
+        let last = self.last_connected.lock().get(name).copied();
+        let addresses = match (self.resolve(name).await, last) {
             (Err(_), Some(last)) => vec![last],
             (found, _) => found?,
         };
         for address in addresses {
             match self.connect(address).await {
                 Ok(stream) => {
-                    self.answered.lock().insert(name.to_owned(), address);
+                    self.last_connected.lock().insert(name.to_owned(), address);
                     return Ok(stream);
                 }
                 Err(source) => failure = DialError::Connect { address, source },
@@ -200,7 +203,7 @@ impl Dialer {
     }
 
     /// Parses and resolves an address.
-    async fn look_up(&self, address: &str) -> Result<Vec<SocketAddr>, DialError> {
+    async fn resolve(&self, address: &str) -> Result<Vec<SocketAddr>, DialError> {
         let PeerAddress { host, port } = address.parse()?;
         match port {
             Some(port) => self.addresses_of(&host, port).await,
@@ -212,13 +215,14 @@ impl Dialer {
         if let Ok(address) = host.parse::<IpAddr>() {
             return Ok(vec![SocketAddr::new(address, port)]);
         }
-        let found = within(host, self.resolver().lookup_ip(host)).await?;
+        let found = with_resolve_timeout(host, self.resolver().lookup_ip(host)).await?;
         Ok(found.iter().map(|address| SocketAddr::new(address, port)).collect())
     }
 
     /// Resolves a service's hosts, ordered by priority and then by descending weight.
     async fn addresses_of_service(&self, name: &str) -> Result<Vec<SocketAddr>, DialError> {
-        let found = within(name, self.resolver().lookup(name, RecordType::SRV)).await?;
+        let found =
+            with_resolve_timeout(name, self.resolver().lookup(name, RecordType::SRV)).await?;
         let mut services: Vec<_> = found
             .answers()
             .iter()
@@ -259,7 +263,7 @@ impl Dialer {
     }
 }
 
-async fn within<T>(
+async fn with_resolve_timeout<T>(
     name: &str,
     lookup: impl Future<Output = Result<T, NetError>>,
 ) -> Result<T, DialError> {
@@ -295,29 +299,29 @@ mod tests {
         tokio::spawn(async move {
             let mut buffer = [0; 2_048];
             while let Ok((length, from)) = socket.recv_from(&mut buffer).await {
-                let Ok(question) = Message::from_vec(&buffer[..length]) else {
+                let Ok(request) = Message::from_vec(&buffer[..length]) else {
                     continue;
                 };
-                let query = question.queries[0].clone();
-                let mut answer =
-                    Message::new(question.metadata.id, MessageType::Response, OpCode::Query);
-                answer.add_query(query.clone());
+                let query = request.queries[0].clone();
+                let mut response =
+                    Message::new(request.metadata.id, MessageType::Response, OpCode::Query);
+                response.add_query(query.clone());
                 let exists =
                     |(name, _): &(&str, RData)| query.name == Name::from_ascii(name).unwrap();
                 if !zone.lock().iter().any(exists) {
-                    answer.metadata.response_code = ResponseCode::NXDomain;
+                    response.metadata.response_code = ResponseCode::NXDomain;
                     let apex = Name::from_ascii("pool.example.").unwrap();
                     let soa = SOA::new(apex.clone(), apex.clone(), 1, 1, 1, 1, 86_400);
-                    answer.add_authority(Record::from_rdata(apex, 86_400, RData::SOA(soa)));
+                    response.add_authority(Record::from_rdata(apex, 86_400, RData::SOA(soa)));
                 }
                 for (name, data) in zone.lock().iter() {
                     let name = Name::from_ascii(name).unwrap();
                     if name == query.name && data.record_type() == query.query_type {
                         // A TTL too long for any test to wait out.
-                        answer.add_answer(Record::from_rdata(name, 86_400, data.clone()));
+                        response.add_answer(Record::from_rdata(name, 86_400, data.clone()));
                     }
                 }
-                let _ = socket.send_to(&answer.to_vec().unwrap(), from).await;
+                let _ = socket.send_to(&response.to_vec().unwrap(), from).await;
             }
         });
         address
@@ -335,7 +339,7 @@ mod tests {
         connect_from: Option<IpAddr>,
         hosts: HostsFile,
     ) -> Dialer {
-        let make_resolver = move || {
+        let create_resolver = move || {
             let mut connection = ConnectionConfig::new(ProtocolConfig::Udp);
             connection.port = name_server.port();
             let server = NameServerConfig::new(name_server.ip(), true, vec![connection]);
@@ -347,11 +351,11 @@ mod tests {
             resolver.set_hosts(Arc::new(read));
             Ok(resolver)
         };
-        Dialer::with(Box::new(make_resolver), connect_from).unwrap()
+        Dialer::with_resolver(Box::new(create_resolver), connect_from).unwrap()
     }
 
     /// Advances the tokio clock without sleeping.
-    async fn later(by: Duration) {
+    async fn advance_time(by: Duration) {
         tokio::time::pause();
         tokio::time::advance(by).await;
         tokio::time::resume();
@@ -374,12 +378,12 @@ mod tests {
         let mut stream = dialer.dial(address).await.unwrap();
         let mut greeting = [0; 5];
         stream.read_exact(&mut greeting).await.unwrap();
-        let [who, from @ ..] = greeting;
-        (who, from)
+        let [listener_id, from @ ..] = greeting;
+        (listener_id, from)
     }
 
     #[tokio::test]
-    async fn a_service_name_leads_to_the_host_and_port_of_its_records() {
+    async fn service_name_resolves_through_srv_records() {
         let zone = Zone::default();
         let dialer = dialer(name_server(zone.clone()).await, None);
         let address = listener([127, 0, 0, 1], 7).await;
@@ -391,15 +395,15 @@ mod tests {
             ),
             ("host.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST))),
         ]);
-        let (who, _) = greeting_of(&dialer, "_raftpool._tcp.node-2.pool.example").await;
-        assert_eq!(who, 7);
+        let (listener_id, _) = greeting_of(&dialer, "_raftpool._tcp.node-2.pool.example").await;
+        assert_eq!(listener_id, 7);
         let missing = dialer.dial("_raftpool._tcp.node-3.pool.example").await;
         let missing = missing.unwrap_err().to_string();
         assert!(missing.contains("node-3"), "{missing}");
     }
 
     #[tokio::test]
-    async fn a_node_that_moves_is_found_under_its_name() {
+    async fn moved_node_is_found_after_a_failed_connection() {
         let zone = Zone::default();
         let dialer = dialer(name_server(zone.clone()).await, None);
         let before = listener([127, 0, 0, 1], 1).await;
@@ -422,7 +426,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_name_that_did_not_exist_is_found_seconds_after_it_was_made() {
+    async fn negative_dns_responses_are_cached_only_briefly() {
         let zone = Zone::default();
         let dialer = dialer(name_server(zone.clone()).await, None);
         let address = listener([127, 0, 0, 1], 4).await;
@@ -430,12 +434,12 @@ mod tests {
         dialer.dial(&name).await.unwrap_err();
         *zone.lock() = vec![("node-4.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST)))];
         // The zone allows negative responses to be cached for a day.
-        later(BELIEVED_FOR).await;
+        advance_time(CACHE_TTL).await;
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
     }
 
     #[tokio::test]
-    async fn a_node_is_called_where_it_answered_last_while_its_name_is_unknown() {
+    async fn last_connected_address_is_used_while_resolution_fails() {
         let zone = Zone::default();
         let dialer = dialer(name_server(zone.clone()).await, None);
         let address = listener([127, 0, 0, 1], 4).await;
@@ -443,24 +447,24 @@ mod tests {
         *zone.lock() = vec![("node-4.pool.example.", RData::A(A(Ipv4Addr::LOCALHOST)))];
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
         zone.lock().clear();
-        later(BELIEVED_FOR).await;
+        advance_time(CACHE_TTL).await;
         assert_eq!(greeting_of(&dialer, &name).await.0, 4);
     }
 
     #[tokio::test]
-    async fn a_node_that_moves_in_the_hosts_file_is_found_seconds_later() {
+    async fn hosts_file_changes_take_effect_within_seconds() {
         let hosts = HostsFile::default();
         let name_server = name_server(Zone::default()).await;
         let dialer = dialer_with_hosts(name_server, None, hosts.clone());
         let before = listener([127, 0, 0, 1], 1).await;
         *hosts.lock() = "127.0.0.1 node-2\n".into();
-        later(BELIEVED_FOR).await;
+        advance_time(CACHE_TTL).await;
         let name = format!("node-2:{}", before.port());
         assert_eq!(greeting_of(&dialer, &name).await.0, 1);
         let after = TcpListener::bind((Ipv4Addr::new(127, 0, 0, 9), before.port()));
         let after = after.await.unwrap();
         *hosts.lock() = "127.0.0.9 node-2\n".into();
-        later(BELIEVED_FOR).await;
+        advance_time(CACHE_TTL).await;
         dialer.dial(&name).await.unwrap();
         after.accept().await.unwrap();
     }

@@ -4,7 +4,7 @@ use tonic::metadata::{AsciiMetadataValue, MetadataMap};
 use tonic::{Request, Status};
 
 use crate::Identity;
-use crate::certificates::Shown;
+use crate::certificates::PeerCertificate;
 
 /// Version of the peer protocol. Nodes with different versions reject each other's requests.
 pub(crate) const PROTOCOL_VERSION: u32 = 1;
@@ -16,14 +16,14 @@ const TO: &str = "raftpool-to";
 const INSTANCE: &str = "raftpool-instance";
 
 /// The target ID for a call to an address whose node ID is unknown.
-pub(crate) const ANYBODY: u64 = 0;
+pub(crate) const ANY_NODE: u64 = 0;
 
 /// An authenticated caller, whose envelope matches its certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Caller {
     pub(crate) node_id: u64,
     /// Whether the request names a specific target node.
-    pub(crate) knows_callee: bool,
+    pub(crate) has_target: bool,
     /// Start of the validity of the caller's certificate.
     pub(crate) certificate_from_ms: u64,
     /// The caller's process instance, or 0 if it sent none.
@@ -31,7 +31,7 @@ pub(crate) struct Caller {
 }
 
 /// Adds the metadata for a request from `from` to node `to` in the same cluster.
-pub(crate) fn address<T>(request: &mut Request<T>, from: Identity, to: u64) {
+pub(crate) fn set_route<T>(request: &mut Request<T>, from: Identity, to: u64) {
     let metadata = request.metadata_mut();
     metadata.insert(PROTOCOL, PROTOCOL_VERSION.into());
     // Hexadecimal digits are always a valid metadata value.
@@ -43,18 +43,18 @@ pub(crate) fn address<T>(request: &mut Request<T>, from: Identity, to: u64) {
 }
 
 /// Adds the caller's process instance to the metadata.
-pub(crate) fn sign<T>(request: &mut Request<T>, instance: u64) {
+pub(crate) fn set_instance<T>(request: &mut Request<T>, instance: u64) {
     request.metadata_mut().insert(INSTANCE, instance.into());
 }
 
 /// Validates a request's metadata against the caller's certificate and this node's identity.
 pub(crate) fn check(
     metadata: &MetadataMap,
-    certificate: Shown,
-    me: Identity,
+    certificate: PeerCertificate,
+    own: Identity,
 ) -> Result<Caller, Status> {
-    let shown = certificate.name;
-    let refused = |reason: String| Err(Status::failed_precondition(reason));
+    let name = certificate.name;
+    let reject = |reason: String| Err(Status::failed_precondition(reason));
     let text = |key| {
         let value = metadata.get(key).and_then(|value| value.to_str().ok());
         value.ok_or_else(|| Status::failed_precondition(format!("the request is missing `{key}`")))
@@ -66,43 +66,43 @@ pub(crate) fn check(
     // Check the version first, because another version may encode the other fields differently.
     let protocol = number(PROTOCOL)?;
     if protocol != u64::from(PROTOCOL_VERSION) {
-        return refused(format!(
+        return reject(format!(
             "node {} uses protocol version {protocol}, but node {} uses version \
              {PROTOCOL_VERSION}: run compatible versions",
-            shown.node_id, me.node_id
+            name.node_id, own.node_id
         ));
     }
-    let (cluster, expected) = (text(CLUSTER)?, hex::encode(me.cluster_id));
+    let (cluster, expected) = (text(CLUSTER)?, hex::encode(own.cluster_id));
     if cluster != expected {
-        return refused(format!(
+        return reject(format!(
             "the request is for cluster {cluster}, but node {} belongs to cluster {expected}",
-            me.node_id
+            own.node_id
         ));
     }
-    if shown.cluster_id != me.cluster_id {
-        return refused(format!(
+    if name.cluster_id != own.cluster_id {
+        return reject(format!(
             "the caller's certificate is for cluster {}, but node {} belongs to cluster {expected}",
-            hex::encode(shown.cluster_id),
-            me.node_id
+            hex::encode(name.cluster_id),
+            own.node_id
         ));
     }
     let (from, to) = (number(FROM)?, number(TO)?);
-    if from != shown.node_id {
-        return refused(format!(
+    if from != name.node_id {
+        return reject(format!(
             "the caller claims to be node {from}, but its certificate is for node {}",
-            shown.node_id
+            name.node_id
         ));
     }
-    if to != me.node_id && to != ANYBODY {
-        return refused(format!(
+    if to != own.node_id && to != ANY_NODE {
+        return reject(format!(
             "the request is for node {to}, but this is node {}: check the address of node {to}",
-            me.node_id
+            own.node_id
         ));
     }
     let instance = metadata.get(INSTANCE).and_then(|value| value.to_str().ok());
     Ok(Caller {
         node_id: from,
-        knows_callee: to != ANYBODY,
+        has_target: to != ANY_NODE,
         certificate_from_ms: certificate.from_ms,
         instance: instance.and_then(|value| value.parse().ok()).unwrap_or_default(),
     })

@@ -12,8 +12,8 @@ use tonic::{Request, Status};
 
 use super::envelope::Caller;
 use crate::leader::ChangeError;
+use crate::member_registry::MemberStatus;
 use crate::node::RaftNode;
-use crate::roster::Standing;
 
 /// Authorizes calls. It holds only a weak reference to the node.
 pub(super) struct Gate {
@@ -22,7 +22,7 @@ pub(super) struct Gate {
 
 /// The node and the calling member. The error is `ChangeError::NotLeader` if this node does not
 /// know the caller as a member, in which case the leader must decide.
-type Served = Result<(Arc<RaftNode>, Caller), ChangeError>;
+type MemberAccess = Result<(Arc<RaftNode>, Caller), ChangeError>;
 
 impl Gate {
     pub(super) fn new(node: &Arc<RaftNode>) -> Self {
@@ -31,16 +31,16 @@ impl Gate {
 
     /// Authorizes a status query, and returns the node and the caller. Former members and callers
     /// that know only this node's address are allowed.
-    pub(super) fn enter_to_look<T>(
+    pub(super) fn authorize_status<T>(
         &self,
         request: &Request<T>,
     ) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let gone = || Status::unavailable("the node was shut down");
-        let node = self.node.upgrade().ok_or_else(gone)?;
+        let shut_down = || Status::unavailable("the node was shut down");
+        let node = self.node.upgrade().ok_or_else(shut_down)?;
         let caller = request.extensions().get::<Caller>().copied();
         let caller = caller.ok_or_else(|| Status::internal("the request was not authenticated"))?;
-        node.learn_members();
-        node.roster
+        node.refresh_members();
+        node.registry
             .check_certificate(caller.node_id, caller.certificate_from_ms)
             .map_err(Status::permission_denied)?;
         Ok((node, caller))
@@ -48,9 +48,12 @@ impl Gate {
 
     /// Like `authorize_status`, but the caller must name its target and be a current or potential
     /// member.
-    pub(super) fn enter<T>(&self, request: &Request<T>) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let (node, caller) = self.enter_to_look(request)?;
-        if !caller.knows_callee {
+    pub(super) fn authorize_peer<T>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<(Arc<RaftNode>, Caller), Status> {
+        let (node, caller) = self.authorize_status(request)?;
+        if !caller.has_target {
             let reason = "a request without a target node ID may only query the status";
             return Err(Status::failed_precondition(reason));
         }
@@ -60,17 +63,17 @@ impl Gate {
                 caller.node_id
             )));
         }
-        refuse_gone(&node, caller.node_id)?;
+        deny_if_removed(&node, caller.node_id)?;
         Ok((node, caller))
     }
 
     /// Like `authorize_peer`, for consensus calls. This node may handle them only if it has its
     /// Raft state or was admitted as a new node.
-    pub(super) fn take_part<T>(
+    pub(super) fn authorize_consensus<T>(
         &self,
         request: &Request<T>,
     ) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let (node, caller) = self.enter(request)?;
+        let (node, caller) = self.authorize_peer(request)?;
         let id = node.config.identity.node_id;
         if !node.is_admitted() {
             return Err(Status::failed_precondition(format!(
@@ -80,11 +83,11 @@ impl Gate {
         }
         // A node that was added while this one was offline may be the leader and deliver the entry
         // that added it, so unknown callers are allowed while no known leader is in contact.
-        let is_unknown = node.roster.standing(caller.node_id) == Standing::Unknown;
+        let is_unknown = node.registry.status(caller.node_id) == MemberStatus::Unknown;
         if is_unknown && let Some(leader) = node.known_leader() {
-            let stranger = caller.node_id;
+            let caller_id = caller.node_id;
             return Err(Status::failed_precondition(format!(
-                "node {id} does not know node {stranger} and is in contact with the leader, node \
+                "node {id} does not know node {caller_id} and is in contact with the leader, node \
                  {leader}"
             )));
         }
@@ -93,40 +96,41 @@ impl Gate {
 
     /// Like `authorize_peer`, for calls that only members may make. `origin` is the node where a
     /// forwarded request originated, or 0.
-    pub(super) fn serve_member<T>(
+    pub(super) fn authorize_member<T>(
         &self,
         request: &Request<T>,
         origin: u64,
-    ) -> Result<Served, Status> {
-        let (node, caller) = self.enter(request)?;
+    ) -> Result<MemberAccess, Status> {
+        let (node, caller) = self.authorize_peer(request)?;
         let id = node.config.identity.node_id;
-        for asker in [caller.node_id, origin] {
-            if asker == 0 || asker == id {
+        for requester in [caller.node_id, origin] {
+            if requester == 0 || requester == id {
                 continue;
             }
-            refuse_gone(&node, asker)?;
-            match node.roster.standing(asker) {
-                Standing::Unknown if node.leads() => {
+            deny_if_removed(&node, requester)?;
+            match node.registry.status(requester) {
+                MemberStatus::Unknown if node.is_leader() => {
                     return Err(Status::failed_precondition(format!(
-                        "node {asker} is not a member of the cluster led by node {id}"
+                        "node {requester} is not a member of the cluster led by node {id}"
                     )));
                 }
-                Standing::Unknown => {
-                    let reason = format!("node {id} does not recognize node {asker} as a member");
-                    return Ok(Err(ChangeError::NotLed(reason)));
+                MemberStatus::Unknown => {
+                    let reason =
+                        format!("node {id} does not recognize node {requester} as a member");
+                    return Ok(Err(ChangeError::NotLeader(reason)));
                 }
-                Standing::Member | Standing::Gone => {}
+                MemberStatus::Member | MemberStatus::Removed => {}
             }
         }
         Ok(Ok((node, caller)))
     }
 }
 
-fn refuse_gone(node: &RaftNode, node_id: u64) -> Result<(), Status> {
-    match node.roster.standing(node_id) {
-        Standing::Gone => Err(Status::permission_denied(format!(
+fn deny_if_removed(node: &RaftNode, node_id: u64) -> Result<(), Status> {
+    match node.registry.status(node_id) {
+        MemberStatus::Removed => Err(Status::permission_denied(format!(
             "node {node_id} was permanently removed from the cluster"
         ))),
-        Standing::Member | Standing::Unknown => Ok(()),
+        MemberStatus::Member | MemberStatus::Unknown => Ok(()),
     }
 }

@@ -24,7 +24,7 @@ use super::peer::peer_server::PeerServer;
 use super::service::Service;
 use super::{MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
-use crate::certificates::{CertificateStore, Shown, further_names};
+use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
 
 /// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -33,7 +33,7 @@ const CONNECTIONS_MAX: usize = 512;
 const CALLS_PER_CONNECTION_MAX: u32 = 4_096;
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
 /// Delay after a failed accept, which is usually caused by a lack of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A running listener.
 pub(crate) struct Listener {
@@ -59,9 +59,9 @@ impl Listener {
     ) -> Self {
         let closing = CancellationToken::new();
         let (accepted, connections) = mpsc::channel(16);
-        let accept = Accept {
+        let accept = Acceptor {
             certificates,
-            room: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            capacity: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
             accepted,
             closing: closing.clone(),
         };
@@ -92,14 +92,17 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let check = move |mut request: Request<()>| {
-        let Some(shown) = request.extensions().get::<Guest>().map(|guest| guest.shown) else {
+        let Some(peer_certificate) =
+            request.extensions().get::<PeerInfo>().map(|peer_info| peer_info.peer_certificate)
+        else {
             return Err(Status::unauthenticated("the caller presented no certificate"));
         };
-        let caller =
-            envelope::check(request.metadata(), shown, identity).inspect_err(|status| {
+        let caller = envelope::check(request.metadata(), peer_certificate, identity).inspect_err(
+            |status| {
                 let reason = status.message();
-                tracing::warn!(peer = %shown.name, reason, "peer request rejected");
-            })?;
+                tracing::warn!(peer = %peer_certificate.name, reason, "peer request rejected");
+            },
+        )?;
         request.extensions_mut().insert(caller);
         Ok(request)
     };
@@ -119,27 +122,27 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
     }
 }
 
-struct Accept {
+struct Acceptor {
     certificates: Arc<CertificateStore>,
-    room: Arc<Semaphore>,
+    capacity: Arc<Semaphore>,
     accepted: mpsc::Sender<PeerStream>,
     closing: CancellationToken,
 }
 
-impl Accept {
+impl Acceptor {
     async fn run(self, listener: TcpListener) {
         let this = Arc::new(self);
         loop {
-            let Ok(room) = this.room.clone().acquire_owned().await else {
+            let Ok(capacity) = this.capacity.clone().acquire_owned().await else {
                 return;
             };
             match listener.accept().await {
                 Ok((socket, from)) => {
-                    tokio::spawn(this.clone().prove(socket, from, room));
+                    tokio::spawn(this.clone().authenticate(socket, from, capacity));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a peer connection");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
             }
         }
@@ -147,11 +150,11 @@ impl Accept {
 
     /// Performs the TLS handshake, and passes the connection on if the peer has a node certificate
     /// from the cluster's CA.
-    async fn prove(
+    async fn authenticate(
         self: Arc<Self>,
         socket: TcpStream,
         from: SocketAddr,
-        room: OwnedSemaphorePermit,
+        capacity: OwnedSemaphorePermit,
     ) {
         let _ = socket.set_nodelay(true);
         let acceptor = TlsAcceptor::from(self.certificates.current().server.clone());
@@ -166,19 +169,21 @@ impl Accept {
             Some(Err(_)) | None => return,
         };
         let certificates = stream.get_ref().1.peer_certificates();
-        let Some(shown) = Shown::by(certificates) else {
+        let Some(peer_certificate) = PeerCertificate::from_chain(certificates) else {
             tracing::warn!(%from, "peer certificate is signed by the cluster CA but does not \
                 identify a node");
             return;
         };
         let certificate = certificates.and_then(|certificates| certificates.first());
-        let guest =
-            Guest { shown, dns_names: certificate.map(further_names).unwrap_or_default().into() };
+        let peer_info = PeerInfo {
+            peer_certificate,
+            dns_names: certificate.map(extra_names).unwrap_or_default().into(),
+        };
         let stream = PeerStream {
             stream,
-            guest,
+            peer_info,
             closing: Box::pin(self.closing.clone().cancelled_owned()),
-            _room: room,
+            _permit: capacity,
         };
         let _ = self.accepted.send(stream).await;
     }
@@ -186,8 +191,8 @@ impl Accept {
 
 /// Information from a peer's certificate, attached to each of its requests.
 #[derive(Debug, Clone)]
-pub(super) struct Guest {
-    shown: Shown,
+pub(super) struct PeerInfo {
+    peer_certificate: PeerCertificate,
     /// The certificate's additional names, which are for use by other programs.
     pub(super) dns_names: Arc<[String]>,
 }
@@ -195,9 +200,9 @@ pub(super) struct Guest {
 /// An authenticated peer connection. I/O fails once the listener is closed.
 struct PeerStream {
     stream: TlsStream<TcpStream>,
-    guest: Guest,
+    peer_info: PeerInfo,
     closing: Pin<Box<WaitForCancellationFutureOwned>>,
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl PeerStream {
@@ -210,10 +215,10 @@ impl PeerStream {
 }
 
 impl Connected for PeerStream {
-    type ConnectInfo = Guest;
+    type ConnectInfo = PeerInfo;
 
-    fn connect_info(&self) -> Guest {
-        self.guest.clone()
+    fn connect_info(&self) -> PeerInfo {
+        self.peer_info.clone()
     }
 }
 

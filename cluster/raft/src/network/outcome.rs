@@ -17,13 +17,13 @@ use super::peer::rejection::Kind as Refusal;
 pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer::Outcome {
     let mut message = peer::Outcome::default();
     let kind = match outcome {
-        Outcome::SharesCredited { credited, refused } => {
+        Outcome::SharesCredited { credited, rejected } => {
             message.credited = *credited;
-            let refused = refused.iter().map(|(position, rejection)| peer::RefusedShare {
+            let rejected = rejected.iter().map(|(position, rejection)| peer::RefusedShare {
                 position: *position,
                 rejection: Some(rejection_message(rejection)),
             });
-            message.refused = refused.collect();
+            message.refused = rejected.collect();
             Kind::SharesCredited
         }
         Outcome::AlreadyCredited => Kind::AlreadyCredited,
@@ -78,13 +78,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_refused_share_keeps_its_position_and_the_words_for_its_miner() {
-        let refused =
+    fn rejected_shares_keep_their_position_and_reason() {
+        let rejected =
             vec![(3, Rejection::SchemeNotOffered("solo")), (5, Rejection::ReserveExhausted("pps"))];
-        let outcome = Outcome::SharesCredited { credited: 7, refused };
-        let told = outcome_message(None, &outcome);
-        assert_eq!((told.kind(), told.credited), (Kind::SharesCredited, 7));
-        let refused = told.refused.iter().map(|share| {
+        let outcome = Outcome::SharesCredited { credited: 7, rejected };
+        let message = outcome_message(None, &outcome);
+        assert_eq!((message.kind(), message.credited), (Kind::SharesCredited, 7));
+        let rejected = message.refused.iter().map(|share| {
             let rejection = share.rejection.as_ref().unwrap();
             (share.position, rejection.kind(), &rejection.texts[..])
         });
@@ -92,20 +92,20 @@ mod tests {
             (3, Refusal::SchemeNotOffered, &["solo".to_owned()][..]),
             (5, Refusal::ReserveExhausted, &["pps".to_owned()][..]),
         ];
-        assert!(refused.eq(expected), "{told:?}");
+        assert!(rejected.eq(expected), "{message:?}");
     }
 
     #[test]
-    fn successes_are_told_apart_where_it_matters_and_refusals_by_their_text() {
+    fn successes_map_to_kinds_and_other_rejections_to_text() {
         let block = Body::RecordBlock(RecordBlock::default());
         let pause = Body::PausePayouts(PausePayouts::default());
         let done = |body| outcome_message(Some(body), &Outcome::Done).kind();
         assert_eq!(done(&block), Kind::BlockRecorded);
         assert_eq!(done(&pause), Kind::Nothing);
-        let refused = Outcome::Rejected(Rejection::PayoutNotOpen(7));
-        let told = outcome_message(Some(&pause), &refused);
-        assert_eq!(told.kind(), Kind::Rejected);
-        let rejection = told.rejection.unwrap();
+        let rejected = Outcome::Rejected(Rejection::PayoutNotOpen(7));
+        let message = outcome_message(Some(&pause), &rejected);
+        assert_eq!(message.kind(), Kind::Rejected);
+        let rejection = message.rejection.unwrap();
         assert_eq!(rejection.kind(), Refusal::Invalid);
         assert_eq!(rejection.texts, ["refused", "payout 7 is not open"]);
     }

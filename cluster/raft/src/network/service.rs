@@ -7,10 +7,10 @@ use openraft::storage::Snapshot;
 use raftpool_store::Vote;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-use super::channels::Answer;
+use super::channels::RpcResult;
 use super::envelope::Caller;
 use super::gate::Gate;
-use super::listener::Guest;
+use super::listener::PeerInfo;
 use super::peer::peer_server::Peer;
 use super::{convert, peer, snapshot};
 use crate::leader::{ChangeError, Route};
@@ -31,45 +31,45 @@ impl Peer for Service {
     async fn append_entries(
         &self,
         request: Request<peer::AppendEntriesRequest>,
-    ) -> Answer<peer::AppendEntriesResponse> {
-        let (node, caller) = self.gate.take_part(&request)?;
+    ) -> RpcResult<peer::AppendEntriesResponse> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::append_request(request.into_inner())?;
-        check_owner(&request.vote, caller)?;
+        check_vote_owner(&request.vote, caller)?;
         let response = node.raft.append_entries(request).await.map_err(stopped)?;
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-            node.hear_leader(caller.node_id);
+            node.record_leader_contact(caller.node_id);
         }
-        Ok(Response::new(convert::append_answer(&response)))
+        Ok(Response::new(convert::append_response_message(&response)))
     }
 
-    async fn vote(&self, request: Request<peer::VoteRequest>) -> Answer<peer::VoteResponse> {
-        let (node, caller) = self.gate.take_part(&request)?;
+    async fn vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::vote_request(request.get_ref())?;
-        check_owner(&request.vote, caller)?;
+        check_vote_owner(&request.vote, caller)?;
         let response = node.raft.vote(request).await.map_err(stopped)?;
-        Ok(Response::new(convert::vote_answer(&response)))
+        Ok(Response::new(convert::vote_response_message(&response)))
     }
 
-    async fn pre_vote(&self, request: Request<peer::VoteRequest>) -> Answer<peer::VoteResponse> {
-        let (node, caller) = self.gate.take_part(&request)?;
+    async fn pre_vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::vote_request(request.get_ref())?;
-        check_owner(&request.vote, caller)?;
+        check_vote_owner(&request.vote, caller)?;
         let response = node.raft.pre_vote(request).await.map_err(stopped)?;
-        Ok(Response::new(convert::vote_answer(&response)))
+        Ok(Response::new(convert::vote_response_message(&response)))
     }
 
     async fn install_snapshot(
         &self,
         request: Request<Streaming<peer::SnapshotPart>>,
-    ) -> Answer<peer::InstallSnapshotResponse> {
-        let (node, caller) = self.gate.take_part(&request)?;
+    ) -> RpcResult<peer::InstallSnapshotResponse> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
         // Receive one snapshot at a time, because a second would only compete for the disk.
         let Ok(_receiving) = node.receiving.try_lock() else {
             return Err(Status::unavailable("another snapshot is being received"));
         };
         tracing::info!(from_node = caller.node_id, "receiving a snapshot");
         let (vote, files) = snapshot::receive(&node.state, request.into_inner()).await?;
-        check_owner(&vote, caller)?;
+        check_vote_owner(&vote, caller)?;
         let (meta, size_bytes) = (files.meta().clone(), files.size_bytes());
         let index = meta.last_log_id.map(|last| last.index());
         let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
@@ -87,10 +87,10 @@ impl Peer for Service {
     async fn transfer_leader(
         &self,
         request: Request<peer::TransferLeaderRequest>,
-    ) -> Answer<peer::TransferLeaderResponse> {
-        let (node, caller) = self.gate.take_part(&request)?;
+    ) -> RpcResult<peer::TransferLeaderResponse> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::transfer_request(request.get_ref())?;
-        check_owner(request.from_leader(), caller)?;
+        check_vote_owner(request.from_leader(), caller)?;
         let taken = node.raft.handle_transfer_leader(request).await;
         let result = match taken.map_err(stopped)? {
             Ok(()) => peer::transfer_leader_response::Result::Accepted(true),
@@ -102,18 +102,18 @@ impl Peer for Service {
     async fn propose(
         &self,
         request: Request<peer::ProposeRequest>,
-    ) -> Answer<peer::ProposeResponse> {
+    ) -> RpcResult<peer::ProposeResponse> {
         use peer::propose_response::Result as Proposed;
-        let served = self.gate.serve_member(&request, request.get_ref().origin)?;
+        let access = self.gate.authorize_member(&request, request.get_ref().origin)?;
         let request = request.into_inner();
-        let proposed = match served {
+        let proposed = match access {
             Ok((node, caller)) => node.propose_for_peer(request, caller.node_id).await,
             Err(error) => Err(error),
         };
         let result = match proposed {
             Ok(committed) => Proposed::Committed(committed),
-            Err(ChangeError::NotLed(reason)) => Proposed::NotLeader(reason),
-            Err(ChangeError::Refused(reason)) => Proposed::NotAccepted(reason),
+            Err(ChangeError::NotLeader(reason)) => Proposed::NotLeader(reason),
+            Err(ChangeError::Rejected(reason)) => Proposed::NotAccepted(reason),
             Err(ChangeError::Unknown(reason)) => Proposed::Unknown(reason),
         };
         Ok(Response::new(peer::ProposeResponse { result: Some(result) }))
@@ -122,9 +122,9 @@ impl Peer for Service {
     async fn read_index(
         &self,
         request: Request<peer::ReadIndexRequest>,
-    ) -> Answer<peer::ReadIndexResponse> {
+    ) -> RpcResult<peer::ReadIndexResponse> {
         use peer::read_index_response::Result as Read;
-        let read = match self.gate.serve_member(&request, 0)? {
+        let read = match self.gate.authorize_member(&request, 0)? {
             Ok((node, _)) => node.read_index_here().await,
             Err(error) => Err(error),
         };
@@ -135,16 +135,19 @@ impl Peer for Service {
         Ok(Response::new(peer::ReadIndexResponse { result: Some(result) }))
     }
 
-    async fn status(&self, request: Request<peer::StatusRequest>) -> Answer<peer::StatusResponse> {
-        let (node, caller) = self.gate.enter_to_look(&request)?;
+    async fn status(
+        &self,
+        request: Request<peer::StatusRequest>,
+    ) -> RpcResult<peer::StatusResponse> {
+        let (node, caller) = self.gate.authorize_status(&request)?;
         if caller.node_id == node.config.identity.node_id {
-            node.meet_twin(caller.instance, None);
+            node.record_duplicate(caller.instance, None);
         }
         Ok(Response::new(node.status_message()))
     }
 
-    async fn admit(&self, request: Request<peer::AdmitRequest>) -> Answer<peer::AdmitResponse> {
-        let (node, caller) = self.gate.enter(&request)?;
+    async fn admit(&self, request: Request<peer::AdmitRequest>) -> RpcResult<peer::AdmitResponse> {
+        let (node, caller) = self.gate.authorize_peer(&request)?;
         if !node.is_admitted() {
             node.check_admission(caller.node_id).await.map_err(Status::permission_denied)?;
             tracing::info!(by_node = caller.node_id, "this node is being added");
@@ -156,48 +159,48 @@ impl Peer for Service {
     async fn change_members(
         &self,
         request: Request<peer::ChangeMembersRequest>,
-    ) -> Answer<peer::ChangeMembersResponse> {
+    ) -> RpcResult<peer::ChangeMembersResponse> {
         use peer::change_members_response::Result as Changed;
-        let served = self.gate.serve_member(&request, request.get_ref().origin)?;
+        let access = self.gate.authorize_member(&request, request.get_ref().origin)?;
         let request = request.into_inner();
         let Some(change) = request.change else {
             return Err(Status::invalid_argument("missing or unknown membership change"));
         };
-        let changed = match served {
+        let changed = match access {
             Ok((node, caller)) => {
-                let route = Route::of_peer(request.hops, request.origin, caller.node_id);
+                let route = Route::from_peer(request.hops, request.origin, caller.node_id);
                 node.change_for_peer(change, route).await
             }
             Err(error) => Err(error),
         };
         let result = match changed {
             Ok(()) => Changed::Done(true),
-            Err(ChangeError::NotLed(reason)) => Changed::NotLeader(reason),
-            Err(ChangeError::Refused(reason)) => Changed::Refused(reason),
+            Err(ChangeError::NotLeader(reason)) => Changed::NotLeader(reason),
+            Err(ChangeError::Rejected(reason)) => Changed::Refused(reason),
             Err(ChangeError::Unknown(reason)) => Changed::Unknown(reason),
         };
         Ok(Response::new(peer::ChangeMembersResponse { result: Some(result) }))
     }
 
-    async fn ask(&self, request: Request<peer::AskRequest>) -> Answer<peer::AskResponse> {
-        let served = self.gate.serve_member(&request, 0)?;
+    async fn ask(&self, request: Request<peer::AskRequest>) -> RpcResult<peer::AskResponse> {
+        let access = self.gate.authorize_member(&request, 0)?;
         let (node, caller) =
-            served.map_err(|error| Status::failed_precondition(error.into_reason()))?;
+            access.map_err(|error| Status::failed_precondition(error.into_reason()))?;
         let id = node.config.identity.node_id;
         let service = node.service.get().cloned();
         let service = service.ok_or_else(|| {
             Status::failed_precondition(format!("node {id} has not finished starting"))
         })?;
-        let answer = service.answer(caller.node_id, request.into_inner().request);
-        let response = answer.await.map_err(Status::failed_precondition)?;
+        let pending = service.handle_request(caller.node_id, request.into_inner().request);
+        let response = pending.await.map_err(Status::failed_precondition)?;
         Ok(Response::new(peer::AskResponse { response }))
     }
 
-    async fn renew(&self, request: Request<peer::RenewRequest>) -> Answer<peer::RenewResponse> {
+    async fn renew(&self, request: Request<peer::RenewRequest>) -> RpcResult<peer::RenewResponse> {
         use peer::renew_response::Result as Renewed;
-        let result = match self.gate.serve_member(&request, 0)? {
+        let result = match self.gate.authorize_member(&request, 0)? {
             Ok((node, caller)) => {
-                let names = request.extensions().get::<Guest>();
+                let names = request.extensions().get::<PeerInfo>();
                 let names = names.map_or_else(Vec::new, |guest| guest.dns_names.to_vec());
                 let key = &request.get_ref().public_key;
                 match node.sign_certificate(caller.node_id, key, names) {
@@ -212,7 +215,7 @@ impl Peer for Service {
 }
 
 /// Checks that the caller is the leader or candidate that `vote` names.
-pub(super) fn check_owner(vote: &Vote, caller: Caller) -> Result<(), Status> {
+pub(super) fn check_vote_owner(vote: &Vote, caller: Caller) -> Result<(), Status> {
     let owner = vote.leader_id.node_id;
     if owner == caller.node_id {
         return Ok(());

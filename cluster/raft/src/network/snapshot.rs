@@ -16,13 +16,13 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use tonic::{Request, Status, Streaming};
 
-use super::channels::{AskError, Channels, Purpose};
+use super::channels::{Channels, PeerRpcError, Purpose};
 use super::peer::snapshot_part::Part;
 use super::{convert, envelope, peer};
 use crate::error::chain;
 
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-const PIECE_TIMEOUT: Duration = Duration::from_secs(10);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 const CHUNK_BYTES_MAX: u64 = 1 << 20;
 const CHUNK_BYTES_MIN: u64 = 4 << 10;
 
@@ -33,12 +33,12 @@ pub(super) async fn send(
     vote: &Vote,
     files: Arc<SnapshotFiles>,
     bytes_per_second: u64,
-) -> Result<Vote, AskError> {
+) -> Result<Vote, PeerRpcError> {
     let until = Instant::now() + TRANSFER_TIMEOUT;
     let link = channels.link(peer, Purpose::Snapshot, until).await?;
-    let broken = |reason: String| AskError::silent(peer, &reason);
+    let transfer_error = |reason: String| PeerRpcError::unresponsive(peer, &reason);
     let manifest = files.manifest_bytes();
-    let manifest = manifest.map_err(|error| broken(chain(&error)))?;
+    let manifest = manifest.map_err(|error| transfer_error(chain(&error)))?;
     let header =
         peer::SnapshotHeader { vote: convert::vote_bytes(vote), manifest: manifest.into() };
     // The bounded channel keeps file reads from running ahead of the peer.
@@ -47,29 +47,29 @@ pub(super) async fn send(
         receiver.recv().await.map(|part| (part, receiver))
     });
     let mut request = Request::new(parts);
-    envelope::address(&mut request, channels.identity(), peer.0);
+    envelope::set_route(&mut request, channels.identity(), peer.0);
     let mut client = link.client.clone();
     let mut call = std::pin::pin!(client.install_snapshot(request));
     let mut feed = std::pin::pin!(feed(files, header, bytes_per_second, sender));
     let mut is_fed = false;
     loop {
         tokio::select! {
-            answer = &mut call => {
-                return match answer {
-                    Ok(answer) => {
-                        channels.heard(&link);
-                        convert::vote_of(&answer.into_inner().vote)
-                            .map_err(|status| broken(status.message().to_owned()))
+            response = &mut call => {
+                return match response {
+                    Ok(response) => {
+                        channels.record_response(&link);
+                        convert::vote_of(&response.into_inner().vote)
+                            .map_err(|status| transfer_error(status.message().to_owned()))
                     }
-                    Err(status) => Err(channels.failed(&link, &status)),
+                    Err(status) => Err(channels.on_error(&link, &status)),
                 };
             }
             fed = &mut feed, if !is_fed => {
                 is_fed = true;
-                fed.map_err(broken)?;
+                fed.map_err(transfer_error)?;
             }
             () = tokio::time::sleep_until(until) => {
-                return Err(channels.late(&link, TRANSFER_TIMEOUT));
+                return Err(channels.on_timeout(&link, TRANSFER_TIMEOUT));
             }
         }
     }
@@ -86,14 +86,14 @@ async fn feed(
     let bytes_per_second = bytes_per_second.max(1);
     // Small enough that the receiver never waits long for the next chunk.
     let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
-    let hand_out = async |part| {
+    let send_part = async |part| {
         let part = peer::SnapshotPart { part: Some(part) };
-        match timeout(PIECE_TIMEOUT, sender.send(part)).await {
+        match timeout(CHUNK_TIMEOUT, sender.send(part)).await {
             Ok(sent) => Ok(sent.is_ok()),
             Err(_) => Err("the peer stopped accepting data".to_owned()),
         }
     };
-    if !hand_out(Part::Header(header)).await? {
+    if !send_part(Part::Header(header)).await? {
         return Ok(());
     }
     let (started, mut sent) = (Instant::now(), 0_u64);
@@ -113,7 +113,7 @@ async fn feed(
                 data: Bytes::from(data),
                 checksum,
             };
-            if !hand_out(Part::Chunk(chunk)).await? {
+            if !send_part(Part::Chunk(chunk)).await? {
                 return Ok(());
             }
             (offset, sent) = (offset + length, sent + length);
@@ -125,7 +125,7 @@ async fn feed(
             }
         }
     }
-    hand_out(Part::End(peer::SnapshotEnd {})).await.map(drop)
+    send_part(Part::End(peer::SnapshotEnd {})).await.map(drop)
 }
 
 /// Receives a snapshot, and returns the sender's vote and the verified files.
@@ -143,7 +143,7 @@ async fn receive_parts(
     state: &StateStore,
     mut parts: Streaming<peer::SnapshotPart>,
 ) -> Result<(Vote, SnapshotFiles), Status> {
-    let Part::Header(header) = next(&mut parts).await? else {
+    let Part::Header(header) = next_part(&mut parts).await? else {
         return Err(Status::invalid_argument("a snapshot must begin with its header"));
     };
     let vote = convert::vote_of(&header.vote)?;
@@ -151,8 +151,8 @@ async fn receive_parts(
     let manifest = header.manifest;
     let mut receiver = blocking(move || state.receive_snapshot(&manifest)).await?;
     loop {
-        match next(&mut parts).await? {
-            Part::Chunk(chunk) => receiver = take(receiver, chunk).await?,
+        match next_part(&mut parts).await? {
+            Part::Chunk(chunk) => receiver = write_chunk(receiver, chunk).await?,
             Part::End(_) => break,
             Part::Header(_) => return Err(Status::invalid_argument("duplicate snapshot header")),
         }
@@ -160,7 +160,7 @@ async fn receive_parts(
     Ok((vote, blocking(move || receiver.finish()).await?))
 }
 
-async fn take(
+async fn write_chunk(
     mut receiver: SnapshotReceiver,
     chunk: peer::SnapshotChunk,
 ) -> Result<SnapshotReceiver, Status> {
@@ -175,8 +175,8 @@ async fn take(
     .await
 }
 
-async fn next(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status> {
-    let part = match timeout(PIECE_TIMEOUT, parts.message()).await {
+async fn next_part(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status> {
+    let part = match timeout(CHUNK_TIMEOUT, parts.message()).await {
         Ok(part) => part?,
         Err(_) => {
             return Err(Status::deadline_exceeded("timed out waiting for the next snapshot chunk"));

@@ -1,6 +1,6 @@
 mod durability;
-mod outsiders;
-mod scene;
+mod fixture;
+mod unauthorized;
 
 use std::sync::Arc;
 
@@ -16,61 +16,61 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Request};
 
-use self::scene::{DEADLINE, Holder, Scene, now_ms, until};
+use self::fixture::{DEADLINE, TestClient, TestCluster, now_ms, wait_until};
 use super::envelope::Caller;
-use super::{ANYBODY, AskError, PeerClient, Purpose, convert, envelope, peer, service};
+use super::{ANY_NODE, PeerClient, PeerRpcError, Purpose, convert, envelope, peer, service};
 use crate::Identity;
-use crate::certificates::{PeerName, Shown};
-use crate::testing::{CLUSTER, assert_says, identity};
+use crate::certificates::{PeerCertificate, PeerName};
+use crate::testing::{CLUSTER, assert_contains, identity};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn peer_with_a_certificate_of_the_cluster_is_answered() {
-    let scene = Scene::of_one().await;
-    let two = scene.holder(2);
-    let one = scene.peer(1);
+async fn peer_with_a_cluster_certificate_is_served() {
+    let fixture = TestCluster::single_node().await;
+    let two = fixture.client(2);
+    let one = fixture.peer(1);
     assert_eq!(two.status(&one).await, Ok(1));
-    scene.shutdown().await;
+    fixture.shutdown().await;
     let gone = two.status(&one).await.unwrap_err();
-    assert!(matches!(gone, AskError::NoAnswer(_)), "{gone}");
+    assert!(matches!(gone, PeerRpcError::NoResponse(_)), "{gone}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_knows_only_the_address_may_ask_for_the_status_and_nothing_else() {
-    let scene = Scene::of_one().await;
-    let two = scene.holder(2);
-    let anybody = (ANYBODY, scene.address(1));
-    assert_eq!(two.status(&anybody).await, Ok(1));
-    let other = scene.authority("other");
-    let strange = scene.holder_of(&other, 2).status(&anybody).await;
-    assert!(strange.is_err(), "an authority of somebody else proves nothing");
-    let admitted = two.call(&anybody, peer::AdmitRequest {}, PeerClient::admit);
-    assert_says(admitted.await.unwrap_err(), "may only query the status");
-    scene.shutdown().await;
+async fn request_without_a_target_id_may_only_query_the_status() {
+    let fixture = TestCluster::single_node().await;
+    let two = fixture.client(2);
+    let any_node = (ANY_NODE, fixture.address(1));
+    assert_eq!(two.status(&any_node).await, Ok(1));
+    let other = fixture.authority("other");
+    let untrusted = fixture.client_with_authority(&other, 2).status(&any_node).await;
+    assert!(untrusted.is_err(), "an authority of somebody else proves nothing");
+    let admitted = two.call(&any_node, peer::AdmitRequest {}, PeerClient::admit);
+    assert_contains(admitted.await.unwrap_err(), "may only query the status");
+    fixture.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn other_authority_and_other_target_are_refused_by_the_caller() {
-    let scene = Scene::of_one().await;
-    let other = scene.authority("other");
-    let strange = scene.holder_of(&other, 2).status(&scene.peer(1)).await;
-    let strange = strange.unwrap_err();
-    assert_says(strange, "certificate");
+async fn caller_rejects_a_foreign_ca_and_the_wrong_node() {
+    let fixture = TestCluster::single_node().await;
+    let other = fixture.authority("other");
+    let untrusted = fixture.client_with_authority(&other, 2).status(&fixture.peer(1)).await;
+    let untrusted = untrusted.unwrap_err();
+    assert_contains(untrusted, "certificate");
     // Call node 3 at the address of node 1.
-    let two = scene.holder(2);
-    let wrong = two.status(&(3, scene.address(1))).await.unwrap_err();
-    assert_says(&wrong, "node-3.");
-    assert_says(&wrong, "node-1.");
-    scene.shutdown().await;
+    let two = fixture.client(2);
+    let wrong = two.status(&(3, fixture.address(1))).await.unwrap_err();
+    assert_contains(&wrong, "node-3.");
+    assert_contains(&wrong, "node-1.");
+    fixture.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
-    let scene = Scene::of_one().await;
-    let trusted = std::fs::read(scene.certificates(1).join("ca.pem")).unwrap();
-    let strangers = scene.root.path().join("strangers");
-    let other = scene.authority("other");
-    other.issue(&strangers, 2, &[], now_ms()).unwrap();
-    for is_shown in [true, false] {
+async fn listener_rejects_a_foreign_or_missing_certificate() {
+    let fixture = TestCluster::single_node().await;
+    let trusted = std::fs::read(fixture.certificates(1).join("ca.pem")).unwrap();
+    let foreign_certificates = fixture.root.path().join("strangers");
+    let other = fixture.authority("other");
+    other.issue(&foreign_certificates, 2, &[], now_ms()).unwrap();
+    for has_certificate in [true, false] {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(&trusted).unwrap()).unwrap();
         #[expect(deprecated, reason = "ring is the only provider that is built")]
@@ -79,15 +79,16 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(roots);
-        let config = match is_shown {
+        let config = match has_certificate {
             true => {
-                let chain = CertificateDer::from_pem_file(strangers.join("node.pem")).unwrap();
-                let key = PemObject::from_pem_file(strangers.join("node.key")).unwrap();
+                let chain =
+                    CertificateDer::from_pem_file(foreign_certificates.join("node.pem")).unwrap();
+                let key = PemObject::from_pem_file(foreign_certificates.join("node.key")).unwrap();
                 builder.with_client_auth_cert(vec![chain], key).unwrap()
             }
             false => builder.with_no_client_auth(),
         };
-        let socket = TcpStream::connect(scene.address(1)).await.unwrap();
+        let socket = TcpStream::connect(fixture.address(1)).await.unwrap();
         let name = PeerName { cluster_id: CLUSTER, node_id: 1 };
         let name = ServerName::try_from(name.to_string()).unwrap();
         let connect = TlsConnector::from(Arc::new(config)).connect(name, socket);
@@ -97,77 +98,78 @@ async fn certificate_of_another_authority_or_none_is_refused_by_the_listener() {
             Err(error) => error,
         };
         let error = error.to_string();
-        let expected = match is_shown {
+        let expected = match has_certificate {
             true => ["UnknownCA", "DecryptError"],
             false => ["CertificateRequired", "CertificateRequired"],
         };
         assert!(expected.iter().any(|text| error.contains(text)), "{error}");
     }
-    scene.shutdown().await;
+    fixture.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_speaks_for_another_node() {
-    let scene = Scene::of_one().await;
-    let two = scene.holder(2);
-    let one = scene.peer(1);
+async fn peer_cannot_impersonate_another_node() {
+    let fixture = TestCluster::single_node().await;
+    let two = fixture.client(2);
+    let one = fixture.peer(1);
     let vote = convert::vote_message(&VoteRequest::new(Vote::new(99, 2), None));
     let unknown = two.call(&one, vote, PeerClient::vote).await.unwrap_err();
-    assert_says(unknown, "node 1 does not know node 2");
-    let caller = Caller { node_id: 2, knows_callee: true, certificate_from_ms: 0, instance: 0 };
-    let stolen = service::check_owner(&Vote::new(99, 3), caller).unwrap_err();
+    assert_contains(unknown, "node 1 does not know node 2");
+    let caller = Caller { node_id: 2, has_target: true, certificate_from_ms: 0, instance: 0 };
+    let stolen = service::check_vote_owner(&Vote::new(99, 3), caller).unwrap_err();
     let stolen = stolen.message();
     assert!(stolen.contains("node 2 sent a request on behalf of node 3"), "{stolen}");
 
     // A non-member cannot propose, even with a valid certificate.
     let (to, message) = ((1, one.1.as_str()), peer::ProposeRequest::default());
-    let Holder(channels) = two;
+    let TestClient(channels) = two;
     let proposed = channels.call(to, Purpose::Forward, DEADLINE, message, PeerClient::propose);
     let proposed = proposed.await.unwrap_err();
-    assert_says(proposed, "node 2 is not a member");
-    scene.shutdown().await;
+    assert_contains(proposed, "node 2 is not a member");
+    fixture.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn certificates_are_taken_up_while_the_node_runs() {
-    let scene = Scene::of_one().await;
-    let early = scene.holder(2);
-    assert_eq!(early.status(&scene.peer(1)).await, Ok(1));
-    let side = || scene.nodes[&1].status().peer.unwrap();
-    let before = side();
+async fn certificates_are_reloaded_at_run_time() {
+    let fixture = TestCluster::single_node().await;
+    let early = fixture.client(2);
+    assert_eq!(early.status(&fixture.peer(1)).await, Ok(1));
+    let peer_status = || fixture.nodes[&1].status().peer.unwrap();
+    let before = peer_status();
     // Replace all files, including the CA.
-    let next = scene.authority("next");
-    let certificates = scene.certificates(1);
+    let next = fixture.authority("next");
+    let certificates = fixture.certificates(1);
     next.issue(&certificates, 1, &[], now_ms() + 1_800_000).unwrap();
-    let used = until("they are used", async || side().certificate_generation != 1);
+    let used = wait_until("they are used", async || peer_status().certificate_generation != 1);
     tokio::time::timeout(DEADLINE, used).await.unwrap();
-    let after = side();
+    let after = peer_status();
     let longer_ms = after.certificate_expires_at_ms - before.certificate_expires_at_ms;
     assert!((1_799_000..1_900_000).contains(&longer_ms), "{longer_ms}");
 
-    let new = scene.holder_of(&next, 3);
-    assert_eq!(new.status(&scene.peer(1)).await, Ok(1));
-    let late = scene.holder(4);
-    let late = late.status(&scene.peer(1)).await.unwrap_err();
-    assert_says(late, "certificate");
-    let kept = early.status(&scene.peer(1)).await;
+    let new = fixture.client_with_authority(&next, 3);
+    assert_eq!(new.status(&fixture.peer(1)).await, Ok(1));
+    let late = fixture.client(4);
+    let late = late.status(&fixture.peer(1)).await.unwrap_err();
+    assert_contains(late, "certificate");
+    let kept = early.status(&fixture.peer(1)).await;
     assert_eq!(kept, Ok(1), "connections go on with what they began with");
-    scene.shutdown().await;
+    fixture.shutdown().await;
 }
 
 #[test]
-fn calls_that_do_not_fit_are_refused_in_one_clear_line() {
+fn invalid_envelopes_are_rejected_with_a_clear_reason() {
     let (me, mut other) = (identity(1), identity(1));
     other.cluster_id = [0xc2; 16];
-    let shown = |cluster_id| Shown { name: PeerName { cluster_id, node_id: 2 }, from_ms: 0 };
+    let shown =
+        |cluster_id| PeerCertificate { name: PeerName { cluster_id, node_id: 2 }, from_ms: 0 };
     let (shown, foreign) = (shown(CLUSTER), shown([0xc2; 16]));
     let call = |identity: Identity, from: u64, to: u64| {
         let identity = Identity { node_id: from, ..identity };
         let mut request = Request::new(());
-        envelope::address(&mut request, identity, to);
+        envelope::set_route(&mut request, identity, to);
         request.metadata().clone()
     };
-    let refusal = |metadata: &MetadataMap, shown| {
+    let rejection = |metadata: &MetadataMap, shown| {
         let status = envelope::check(metadata, shown, me).unwrap_err();
         assert_eq!(status.code(), Code::FailedPrecondition);
         status.message().to_owned()
@@ -176,16 +178,16 @@ fn calls_that_do_not_fit_are_refused_in_one_clear_line() {
     assert_eq!(envelope::check(&good, shown, me).unwrap().node_id, 2);
     let mut newer = good.clone();
     newer.insert("raftpool-protocol", 9.into());
-    assert!(refusal(&newer, shown).contains("protocol version 9, but node 1 uses version 1"));
-    assert!(refusal(&call(other, 2, 1), shown).contains(&hex::encode([0xc2; 16])));
-    assert!(refusal(&call(me, 3, 1), shown).contains("claims to be node 3"));
-    assert!(refusal(&call(me, 2, 4), shown).contains("for node 4, but this is node 1"));
-    assert!(refusal(&MetadataMap::new(), shown).contains("missing `raftpool-protocol`"));
-    assert!(refusal(&good, foreign).contains("certificate is for cluster"));
+    assert!(rejection(&newer, shown).contains("protocol version 9, but node 1 uses version 1"));
+    assert!(rejection(&call(other, 2, 1), shown).contains(&hex::encode([0xc2; 16])));
+    assert!(rejection(&call(me, 3, 1), shown).contains("claims to be node 3"));
+    assert!(rejection(&call(me, 2, 4), shown).contains("for node 4, but this is node 1"));
+    assert!(rejection(&MetadataMap::new(), shown).contains("missing `raftpool-protocol`"));
+    assert!(rejection(&good, foreign).contains("certificate is for cluster"));
 }
 
 #[test]
-fn newest_checkpoints_are_told_and_what_is_no_digest_is_left_out() {
+fn status_has_the_latest_checkpoints_and_skips_malformed_ones() {
     let checkpoints: Vec<_> = (0..100_u8)
         .map(|number| Checkpoint { index: u64::from(number) * 64, digest: [number; 32] })
         .collect();

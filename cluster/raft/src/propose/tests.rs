@@ -28,7 +28,7 @@ fn deadline() -> Instant {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_this_node_has_not_applied_at_that_very_place_is_unknown() {
+async fn outcome_is_unknown_unless_applied_locally_at_that_position() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     let settings = command(change_settings(sample_settings()));
@@ -36,17 +36,17 @@ async fn what_this_node_has_not_applied_at_that_very_place_is_unknown() {
     let Committed { index, term, outcome } = node.propose_command(batch()).await.unwrap();
     assert!(matches!(
         outcome,
-        Outcome::SharesCredited { credited: 1, refused } if refused.len() == 1 && refused[0].0 == 1
+        Outcome::SharesCredited { credited: 1, rejected } if rejected.len() == 1 && rejected[0].0 == 1
     ));
-    let place = Place { index, term };
-    node.applied_here(place, deadline()).await.unwrap();
-    let of_another_leader = Place { term: term + 1, ..place };
-    let unknown = node.applied_here(of_another_leader, deadline()).await;
+    let position = LogPosition { index, term };
+    node.wait_for_outcome(position, deadline()).await.unwrap();
+    let of_another_leader = LogPosition { term: term + 1, ..position };
+    let unknown = node.wait_for_outcome(of_another_leader, deadline()).await;
     assert!(matches!(unknown, Err(ChangeError::Unknown(_))));
     node.shutdown().await;
 
     let node = start(directory.path()).await;
-    let unknown = node.applied_here(place, deadline()).await;
+    let unknown = node.wait_for_outcome(position, deadline()).await;
     assert!(matches!(unknown, Err(ChangeError::Unknown(_))));
     let again = node.propose_command(batch()).await.unwrap();
     assert_eq!(again.outcome, Outcome::AlreadyCredited);
@@ -54,7 +54,7 @@ async fn what_this_node_has_not_applied_at_that_very_place_is_unknown() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_who_does_not_say_where_a_command_comes_from_is_told_what_came_of_it() {
+async fn outcome_is_returned_only_to_peers_that_omit_the_origin() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     let request = |command: &Command, origin| peer::ProposeRequest {
@@ -65,12 +65,12 @@ async fn only_who_does_not_say_where_a_command_comes_from_is_told_what_came_of_i
     };
     let settings = command(change_settings(sample_settings()));
     let old = node.propose_for_peer(request(&settings, 0), 2).await;
-    let told = old.unwrap().outcome.unwrap();
-    assert_eq!(told.kind(), Kind::SettingsChanged);
+    let outcome = old.unwrap().outcome.unwrap();
+    assert_eq!(outcome.kind(), Kind::SettingsChanged);
     let old = node.propose_for_peer(request(&batch(), 0), 2).await;
-    let told = old.unwrap().outcome.unwrap();
-    assert_eq!((told.kind(), told.credited), (Kind::SharesCredited, 1));
-    assert_eq!(told.refused[0].position, 1);
+    let outcome = old.unwrap().outcome.unwrap();
+    assert_eq!((outcome.kind(), outcome.credited), (Kind::SharesCredited, 1));
+    assert_eq!(outcome.refused[0].position, 1);
     let new = node.propose_for_peer(request(&batch(), 2), 2).await;
     assert_eq!(new.unwrap().outcome, None);
     node.shutdown().await;

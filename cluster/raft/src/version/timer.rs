@@ -9,37 +9,37 @@ use crate::monitor::every;
 use crate::node::RaftNode;
 
 /// Maximum interval between polls of the members.
-const ASK_INTERVAL_MAX: Duration = Duration::from_secs(10);
+const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
 
 /// Finalizes the newest version once every member has supported it for `after`. Runs until the node
 /// stops.
 ///
 /// The timer runs only while this node is the leader, and restarts after any poll in which a member
 /// does not confirm support.
-pub(crate) async fn finalize_in_time(node: Weak<RaftNode>, after: Duration) {
-    let interval = (after / 8).clamp(Duration::from_millis(50), ASK_INTERVAL_MAX);
+pub(crate) async fn run_auto_finalize(node: Weak<RaftNode>, after: Duration) {
+    let interval = (after / 8).clamp(Duration::from_millis(50), POLL_INTERVAL_MAX);
     let mut ticks = every(interval);
-    let mut known_since: Option<Instant> = None;
+    let mut supported_since: Option<Instant> = None;
     loop {
         ticks.tick().await;
-        let Some(node) = node.upgrade().filter(|node| node.stopped().is_none()) else {
+        let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
             return;
         };
-        if !is_known_by_all(&node).await {
-            known_since = None;
+        if !is_supported_by_all(&node).await {
+            supported_since = None;
             continue;
         }
-        let since = *known_since.get_or_insert_with(Instant::now);
+        let since = *supported_since.get_or_insert_with(Instant::now);
         if since.elapsed() < after {
             continue;
         }
-        let known = node.config.command_version;
+        let supported = node.config.command_version;
         let author = format!("node {}", node.config.identity.node_id);
         let reason = format!(
             "every member has supported this version for {}",
             raftpool_ledger::text::duration(after.as_secs().saturating_mul(1_000))
         );
-        if let Err(error) = node.finalize(known, &author, &reason).await {
+        if let Err(error) = node.finalize(supported, &author, &reason).await {
             tracing::warn!(%error, "cannot finalize the command version; retrying");
         }
     }
@@ -47,11 +47,11 @@ pub(crate) async fn finalize_in_time(node: Weak<RaftNode>, after: Duration) {
 
 /// Returns whether this node is the leader and every member supports a version that is not
 /// finalized yet.
-async fn is_known_by_all(node: &RaftNode) -> bool {
-    let known = node.config.command_version;
+async fn is_supported_by_all(node: &RaftNode) -> bool {
+    let supported = node.config.command_version;
     let is_finalized = match node.finalized_version() {
-        Ok(finalized) => finalized.version >= known,
+        Ok(finalized) => finalized.version >= supported,
         Err(_) => true,
     };
-    node.leads() && !is_finalized && node.obstacle_to_finalizing(known).await.is_none()
+    node.is_leader() && !is_finalized && node.finalization_blocker(supported).await.is_none()
 }

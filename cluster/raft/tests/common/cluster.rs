@@ -56,7 +56,7 @@ pub async fn wait_purged(node: &RaftNode, beyond: u64) {
 }
 
 /// Retries a change while it is rejected because a new voter has not caught up.
-pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
+pub async fn retry_until_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     let is_done = async || match change().await.map_err(|error| error.to_string()) {
         Ok(()) => true,
         Err(error) if ["behind", "catch up", "respon"].iter().any(|part| error.contains(part)) => {
@@ -100,7 +100,7 @@ pub struct Nodes {
     running: BTreeMap<u64, Arc<RaftNode>>,
     addresses: BTreeMap<u64, SocketAddr>,
     /// Advertised addresses of the nodes that do not advertise their listen address.
-    pub fronts: BTreeMap<u64, String>,
+    pub advertised_addresses: BTreeMap<u64, String>,
     /// Seeds for nodes that start with an empty directory.
     pub seeds: Vec<String>,
     /// Adjusts the configuration of nodes started from now on.
@@ -132,7 +132,7 @@ impl Nodes {
             root,
             running: BTreeMap::new(),
             addresses: BTreeMap::new(),
-            fronts: BTreeMap::new(),
+            advertised_addresses: BTreeMap::new(),
             seeds: Vec::new(),
             adjust: |_| {},
         }
@@ -149,15 +149,15 @@ impl Nodes {
         for id in ids {
             nodes.start(*id).await;
         }
-        let founder = nodes.get(ids[0]);
-        super::found(&founder).await;
+        let bootstrap_node = nodes.get(ids[0]);
+        super::init_ledger(&bootstrap_node).await;
         for id in &ids[1..] {
-            nodes.add(&founder, *id).await;
+            nodes.add(&bootstrap_node, *id).await;
         }
         if ids.len() > 1 {
-            nodes.promote(&founder, &ids[1..]).await;
+            nodes.promote(&bootstrap_node, &ids[1..]).await;
             // A promotion needs only a majority, so one node may not know the members yet.
-            nodes.wait_applied(founder.status().applied_index).await;
+            nodes.wait_applied(bootstrap_node.status().applied_index).await;
         }
         nodes
     }
@@ -184,7 +184,7 @@ impl Nodes {
         config.timing.election_timeout_ms = ELECTION_TIMEOUT_MS;
         config.peers = Some(PeerSettings {
             listen: self.addresses.get(&id).copied().unwrap_or_else(reserved_address),
-            address: match self.fronts.get(&id) {
+            address: match self.advertised_addresses.get(&id) {
                 Some(front) => front.clone(),
                 None => "localhost:0".to_owned(),
             },
@@ -206,10 +206,10 @@ impl Nodes {
 
     /// Starts a node. A new node 1 bootstraps the cluster; other nodes wait to be added.
     pub async fn start(&mut self, id: u64) -> Arc<RaftNode> {
-        let is_founder = id == 1 && !self.directory(id).exists();
+        let is_bootstrap = id == 1 && !self.directory(id).exists();
         let node = self.try_start(id).await.unwrap();
-        if is_founder {
-            node.found_cluster().await.unwrap();
+        if is_bootstrap {
+            node.bootstrap_cluster().await.unwrap();
         }
         node
     }
@@ -220,7 +220,7 @@ impl Nodes {
     }
 
     /// Makes a node listen on a different address at its next start.
-    pub fn move_away(&mut self, id: u64) {
+    pub fn change_address(&mut self, id: u64) {
         self.addresses.remove(&id);
     }
 
@@ -247,7 +247,7 @@ impl Nodes {
 
     /// Promotes the nodes as soon as they have caught up.
     pub async fn promote(&self, through: &RaftNode, ids: &[u64]) {
-        once_caught_up(async || through.promote(ids, false).await).await;
+        retry_until_caught_up(async || through.promote(ids, false).await).await;
     }
 
     /// Returns the leader's ID once all running nodes agree on it.
@@ -278,7 +278,7 @@ impl Nodes {
     }
 
     /// Waits until all nodes have caught up, and asserts that their ledgers match.
-    pub async fn assert_alike(&self) {
+    pub async fn assert_converged(&self) {
         let leader = self.get(self.leader().await);
         let index = wait_linearized(&leader).await;
         self.wait_applied(Some(index)).await;
@@ -290,7 +290,7 @@ impl Nodes {
 }
 
 /// Retries the same command until it is known to be committed.
-pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
+pub async fn propose_with_retry(node: &RaftNode, command: &Command) -> Committed {
     let proposed = async {
         loop {
             match node.propose(command.clone()).await {

@@ -19,12 +19,12 @@ use raftpool_raft::{ChangeError, Identity, RaftNode, RaftNodeConfig};
 pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
 /// Reasons passed to `on_fatal`.
-pub type Fatal = Arc<Mutex<Vec<String>>>;
+pub type FatalReasons = Arc<Mutex<Vec<String>>>;
 
-pub fn config(directory: &Path) -> (RaftNodeConfig, Fatal) {
-    let fatal: Fatal = Arc::default();
-    let told = fatal.clone();
-    let on_fatal = move |reason: &str| told.lock().unwrap().push(reason.to_owned());
+pub fn config(directory: &Path) -> (RaftNodeConfig, FatalReasons) {
+    let fatal: FatalReasons = Arc::default();
+    let reasons = fatal.clone();
+    let on_fatal = move |reason: &str| reasons.lock().unwrap().push(reason.to_owned());
     (RaftNodeConfig::new(directory, IDENTITY, Arc::new(on_fatal)), fatal)
 }
 
@@ -47,9 +47,9 @@ pub fn miner_of(sequence: u64) -> String {
     format!("miner-{sequence}")
 }
 
-pub async fn found(node: &RaftNode) {
-    let founded = node.propose(command(change_settings(sample_settings()))).await.unwrap();
-    assert_eq!(founded.outcome, Outcome::Done);
+pub async fn init_ledger(node: &RaftNode) {
+    let committed = node.propose(command(change_settings(sample_settings()))).await.unwrap();
+    assert_eq!(committed.outcome, Outcome::Done);
 }
 
 pub async fn credit(node: &RaftNode, sequence: u64) -> Result<Committed, ProposeError> {
@@ -70,15 +70,15 @@ pub fn assert_one_credited(Committed { outcome, .. }: &Committed) {
 }
 
 #[track_caller]
-pub fn assert_says(text: impl ToString, part: &str) {
+pub fn assert_contains(text: impl ToString, part: &str) {
     let text = text.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }
 
 #[track_caller]
-pub fn refused(result: Result<(), ChangeError>, expected: &str) {
+pub fn assert_rejected(result: Result<(), ChangeError>, expected: &str) {
     match result {
-        Err(ChangeError::Refused(reason)) => assert_says(reason, expected),
+        Err(ChangeError::Rejected(reason)) => assert_contains(reason, expected),
         other => panic!("{other:?} instead of a refusal with `{expected}`"),
     }
 }

@@ -23,14 +23,14 @@ pub async fn relay(target: SocketAddr, delay: Duration) -> SocketAddr {
                     stream.set_nodelay(true).unwrap();
                 }
                 let (near, far) = (near.into_split(), far.into_split());
-                tokio::join!(carry(near.0, far.1, delay), carry(far.0, near.1, delay));
+                tokio::join!(forward(near.0, far.1, delay), forward(far.0, near.1, delay));
             });
         }
     });
     address
 }
 
-async fn carry(
+async fn forward(
     mut from: tokio::net::tcp::OwnedReadHalf,
     mut to: tokio::net::tcp::OwnedWriteHalf,
     delay: Duration,

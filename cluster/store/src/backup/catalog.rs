@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Attachment, BackupInfo, MAKING, PREFIX, REMOVING};
+use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING};
 use crate::error::StoreError;
 use crate::files;
 
@@ -40,9 +40,9 @@ pub fn list_backups(directory: &Path) -> Result<Vec<FoundBackup>, StoreError> {
 
 /// Restricts a node's backups to their owner, because older versions left them accessible to
 /// others. The parent directory may be shared, so its mode is unchanged.
-pub(super) fn keep_private(directory: &Path, node: u64) -> Result<(), StoreError> {
+pub(super) fn restrict_permissions(directory: &Path, node: u64) -> Result<(), StoreError> {
     for name in names_of(directory, node)? {
-        files::keep_private(&directory.join(name));
+        files::restrict_permissions(&directory.join(name));
     }
     Ok(())
 }
@@ -50,7 +50,7 @@ pub(super) fn keep_private(directory: &Path, node: u64) -> Result<(), StoreError
 /// Removes this node's partially created or partially removed backups.
 pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreError> {
     for name in files::names(directory)? {
-        let is_leftover = name.starts_with(MAKING) || name.starts_with(REMOVING);
+        let is_leftover = name.starts_with(STAGING) || name.starts_with(REMOVING);
         if is_leftover && name.ends_with(&suffix(node)) {
             files::remove_directory(&directory.join(&name))?;
         }
@@ -86,10 +86,10 @@ pub(super) fn prune(
 /// Moves the node's spares into the new backup. A spare has nearly all the links that the backup
 /// needs, and the cost of creating, syncing and deleting them every time would grow with the
 /// archive.
-pub(super) fn use_spares(directory: &Path, node: u64, attachments: &[Attachment], making: &Path) {
+pub(super) fn use_spares(directory: &Path, node: u64, attachments: &[Attachment], staging: &Path) {
     for attachment in attachments {
         let spare = spare_of(directory, node, attachment);
-        move_directory(&spare, &making.join(&attachment.name));
+        move_directory(&spare, &staging.join(&attachment.name));
     }
 }
 

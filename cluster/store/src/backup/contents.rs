@@ -120,7 +120,7 @@ impl Contents {
 }
 
 /// Returns whether `name` is a valid segment of an attached file's path.
-pub(super) fn is_plain(name: &str) -> bool {
+pub(super) fn is_valid_segment(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-=".contains(&byte);
     !name.is_empty() && !name.starts_with('.') && name.bytes().all(is_allowed)
 }
@@ -129,7 +129,7 @@ pub(super) fn is_plain(name: &str) -> bool {
 pub(super) fn location_of(attachments: &[Attachment], name: &str) -> Option<PathBuf> {
     let (first, rest) = name.split_once('/')?;
     let attachment = attachments.iter().find(|it| it.name == first)?;
-    let is_valid = rest.split('/').all(is_plain);
+    let is_valid = rest.split('/').all(is_valid_segment);
     is_valid.then(|| attachment.directory.join(rest))
 }
 
@@ -139,7 +139,7 @@ fn read_attached(path: &Path) -> Result<Vec<BackupFile>, StoreError> {
     let attached: Vec<BackupFile> = serde_json::from_slice(&bytes)
         .map_err(|error| damaged(path, format!("{ATTACHMENTS_NAME}: {error}")))?;
     let mut names = attached.iter().map(|file| file.name.as_str());
-    if let Some(name) = names.find(|name| !name.split('/').all(is_plain)) {
+    if let Some(name) = names.find(|name| !name.split('/').all(is_valid_segment)) {
         return Err(damaged(path, format!("invalid attachment name `{name}`")));
     }
     Ok(attached)

@@ -15,7 +15,7 @@ pub(super) use self::attachments::Attached;
 use super::Progress;
 use super::checks::Checks;
 use super::contents::{Attachment, BackupFile, Contents};
-use super::recorded::Recorded;
+use super::recorded::RecordedFile;
 use crate::error::StoreError;
 use crate::files;
 use crate::snapshot::SnapshotFiles;
@@ -55,7 +55,7 @@ impl<'a> Filler<'a> {
         mut self,
         snapshot: &SnapshotFiles,
         attachments: &[Attachment],
-        recorded: BTreeMap<String, Recorded>,
+        recorded: BTreeMap<String, RecordedFile>,
         progress: Progress<'_>,
     ) -> Result<Attached, StoreError> {
         let plan = self.plan(attachments, recorded);

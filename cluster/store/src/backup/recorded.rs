@@ -12,7 +12,7 @@ use super::contents::BackupFile;
 pub const ARCHIVE_ATTACHMENT: &str = "archive";
 
 /// The ledger's record of one archive file.
-pub(super) struct Recorded {
+pub(super) struct RecordedFile {
     pub(super) file: BackupFile,
     /// Whether its rows have been pruned from the ledger. Until then, a node may not have fetched
     /// it yet.
@@ -22,7 +22,7 @@ pub(super) struct Recorded {
 /// Returns the archive files of all coins, keyed by their names in a backup.
 pub(super) fn recorded_files(
     state: &dyn StateRead,
-) -> Result<BTreeMap<String, Recorded>, StateError> {
+) -> Result<BTreeMap<String, RecordedFile>, StateError> {
     let (view, mut recorded) = (LedgerView::new(state), BTreeMap::new());
     for coin in view.coins()? {
         for segment in view.in_coin(coin.params.id, |view| view.segments())? {
@@ -33,7 +33,7 @@ pub(super) fn recorded_files(
                     size_bytes: file.size_bytes,
                     blake3: hex::encode(file.hash),
                 };
-                recorded.insert(file.name.clone(), Recorded { file, is_needed });
+                recorded.insert(file.name.clone(), RecordedFile { file, is_needed });
             }
         }
     }

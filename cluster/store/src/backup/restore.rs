@@ -17,10 +17,10 @@ use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
 use super::contents::Contents;
-use super::put_back::{SkippedFile, put_back};
 use super::recorded::recorded_files;
+use super::restore_attachments::{SkippedFile, restore_attachments};
 use super::{Attachment, Checks, Progress, damaged, verify_backup_ledger};
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::files::{self, DirectoryLock};
@@ -36,7 +36,7 @@ use crate::types::{
 
 /// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
-pub struct Founding {
+pub struct Bootstrap {
     /// Address advertised to peers. Empty for a standalone node.
     pub peer_address: String,
     /// The first commands in the log.
@@ -56,7 +56,7 @@ pub struct Founding {
 pub fn restore_backup(
     backup: &Path,
     options: &StoreOptions,
-    founding: &Founding,
+    bootstrap: &Bootstrap,
     attachments: &[Attachment],
     progress: Progress<'_>,
 ) -> Result<Vec<SkippedFile>, StoreError> {
@@ -90,10 +90,10 @@ pub fn restore_backup(
         files::copy(&file, &current.join(file.file_name().unwrap_or_default()))?;
         advance(size_bytes);
     }
-    let skipped = put_back(backup, &attached, &recorded, attachments, &mut advance)?;
+    let skipped = restore_attachments(backup, &attached, &recorded, attachments, &mut advance)?;
     files::sync(&current)?;
     generation::switch(&state, &current)?;
-    found_anew(options, founding, old)?;
+    bootstrap_new_cluster(options, bootstrap, old)?;
     Ok(skipped)
 }
 
@@ -103,9 +103,9 @@ pub fn restore_backup(
 /// # Errors
 ///
 /// Fails if the directory is in use, has no data, or cannot be written.
-pub fn found_anew(
+pub fn bootstrap_new_cluster(
     options: &StoreOptions,
-    founding: &Founding,
+    bootstrap: &Bootstrap,
     old_cluster_id: [u8; 16],
 ) -> Result<(), StoreError> {
     let directory = &options.directory;
@@ -115,7 +115,7 @@ pub fn found_anew(
     }
     let lock = Arc::new(DirectoryLock::acquire(directory)?);
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim { _lock: lock, _open: open };
+    let claim = DirectoryClaim { _lock: lock, _open: open };
     let raft = directory.join("raft");
     files::create_directory(&raft)?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
@@ -126,12 +126,12 @@ pub fn found_anew(
     let state = Database::open_state(&current, options, claim)?;
     let position = Position::read(|key| state.meta(key))?;
 
-    let begin = Beginning::of(&log, &position, options, founding)?;
-    begin.write_log(&log.database, &position, &founding.commands)?;
+    let initial = InitialEntries::of(&log, &position, options, bootstrap)?;
+    initial.write_log(&log.database, &position, &bootstrap.commands)?;
     let mut batch = WriteBatch::default();
     let meta = state.family(family::META);
     batch.put_cf(meta, CLUSTER, options.identity.cluster_id);
-    let stored = StoredMembership::new(position.applied, begin.membership.clone());
+    let stored = StoredMembership::new(position.applied, initial.membership.clone());
     batch.put_cf(meta, MEMBERSHIP, record::encode_membership(&stored));
     state.write("the new cluster", batch)?;
     state.sync()?;
@@ -144,7 +144,7 @@ pub fn found_anew(
 }
 
 /// The first entries of the new cluster.
-struct Beginning {
+struct InitialEntries {
     membership: Membership,
     /// Last log position of the old cluster.
     last: LogId,
@@ -152,12 +152,12 @@ struct Beginning {
     node_id: u64,
 }
 
-impl Beginning {
+impl InitialEntries {
     fn of(
         log: &LogCore,
         position: &Position,
         options: &StoreOptions,
-        founding: &Founding,
+        bootstrap: &Bootstrap,
     ) -> Result<Self, StoreError> {
         let index = log.index.lock();
         let last = position.applied.max(index.last).max(index.purged);
@@ -168,7 +168,7 @@ impl Beginning {
         let voted = index.vote.map_or(0, |vote| vote.leader_id.term);
         let node_id = options.identity.node_id;
         let node = PoolNode {
-            peer_address: founding.peer_address.clone(),
+            peer_address: bootstrap.peer_address.clone(),
             ids_up_to: ids_up_to(position.membership.membership()).max(node_id),
             ..PoolNode::default()
         };

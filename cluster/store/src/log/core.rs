@@ -59,16 +59,16 @@ impl LogCore {
             bytes.map(|bytes| record::decode_log_id(what, &bytes)).transpose()
         };
         let purged = match position(PURGED, "purged position")? {
-            Some(purged) => Some(end_of_removed(&database, purged)?),
+            Some(purged) => Some(effective_purged(&database, purged)?),
             None => None,
         };
         let committed = position(COMMITTED, "committed position")?;
         let vote = database.meta(VOTE)?.map(|bytes| record::decode_vote(&bytes)).transpose()?;
         let from = purged.map_or(0, |purged| purged.index() + 1);
         let unflushed_bytes = 2 * wal_bytes_max(options);
-        drop_behind_a_hole(&database, purged.map(|_| from), unflushed_bytes)?;
-        let first = end_of(&database, from, IteratorMode::Start)?;
-        let last = end_of(&database, from, IteratorMode::End)?;
+        truncate_after_gap(&database, purged.map(|_| from), unflushed_bytes)?;
+        let first = boundary_entry(&database, from, IteratorMode::Start)?;
+        let last = boundary_entry(&database, from, IteratorMode::End)?;
         let next = last.map_or(from, |last| last.index() + 1);
         // The committed position is not synced separately, so it may be ahead of the entries that
         // survived a power failure.
@@ -252,9 +252,9 @@ fn is_contiguous(entries: &[Entry]) -> bool {
 ///
 /// Early versions also removed the first entry to keep if it was the last one in a table. That
 /// entry was applied, like all purged entries, and the entries after it were acknowledged to peers.
-fn end_of_removed(database: &Database, purged: LogId) -> Result<LogId, StoreError> {
+fn effective_purged(database: &Database, purged: LogId) -> Result<LogId, StoreError> {
     let removed = purged.index() + 1;
-    let first = end_of(database, removed, IteratorMode::Start)?;
+    let first = boundary_entry(database, removed, IteratorMode::Start)?;
     let Some(first) = first.filter(|first| first.index() == removed + 1) else {
         return Ok(purged);
     };
@@ -271,7 +271,7 @@ fn end_of_removed(database: &Database, purged: LogId) -> Result<LogId, StoreErro
 /// shortly before, its entries may survive while the end of the old file is lost. Those entries
 /// were never acknowledged, because a sync covers both files. Data in tables is complete, so only
 /// the newest `unflushed_bytes` are scanned.
-fn drop_behind_a_hole(
+fn truncate_after_gap(
     database: &Database,
     start: Option<u64>,
     unflushed_bytes: usize,
@@ -316,7 +316,7 @@ fn drop_behind_a_hole(
     database.sync()
 }
 
-fn end_of(
+fn boundary_entry(
     database: &Database,
     from: u64,
     mode: IteratorMode<'_>,

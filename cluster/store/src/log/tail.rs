@@ -8,7 +8,7 @@ use crate::types::Entry;
 /// A suffix of the log. Entries that are not yet in the database are never evicted; others are kept
 /// up to the byte limit.
 pub(crate) struct Tail {
-    entries: VecDeque<Held>,
+    entries: VecDeque<CachedEntry>,
     /// Index of the first cached entry, or of the next entry if the tail is empty.
     first: u64,
     /// All entries below this index are in the database.
@@ -17,7 +17,7 @@ pub(crate) struct Tail {
     bytes_max: usize,
 }
 
-struct Held {
+struct CachedEntry {
     entry: Entry,
     bytes: usize,
 }
@@ -41,7 +41,7 @@ impl Tail {
             self.first = entry.log_id.index();
         }
         self.bytes += bytes;
-        self.entries.push_back(Held { entry, bytes });
+        self.entries.push_back(CachedEntry { entry, bytes });
         self.shrink();
     }
 
@@ -52,18 +52,18 @@ impl Tail {
         let take = usize::try_from(range.end - range.start).unwrap_or(usize::MAX);
         let mut copies = Vec::new();
         let mut bytes = 0;
-        for held in self.entries.iter().skip(skip).take(take) {
-            bytes += held.bytes;
+        for cached in self.entries.iter().skip(skip).take(take) {
+            bytes += cached.bytes;
             if limits.exceeded(copies.len(), bytes) {
                 break;
             }
-            copies.push(held.entry.clone());
+            copies.push(cached.entry.clone());
         }
         copies
     }
 
     /// Records that all entries below `next` are in the database.
-    pub(crate) fn written_below(&mut self, next: u64) {
+    pub(crate) fn mark_written_below(&mut self, next: u64) {
         self.written = self.written.max(next);
         self.shrink();
     }
@@ -75,16 +75,20 @@ impl Tail {
 
     /// Drops the entries starting at `from`.
     pub(crate) fn truncate(&mut self, from: u64) {
-        while let Some(held) = self.entries.pop_back_if(|held| held.entry.log_id.index() >= from) {
-            self.bytes -= held.bytes;
+        while let Some(cached) =
+            self.entries.pop_back_if(|cached| cached.entry.log_id.index() >= from)
+        {
+            self.bytes -= cached.bytes;
         }
         self.first = self.first.min(from);
     }
 
     /// Drops entries below `next`.
     pub(crate) fn purge_below(&mut self, next: u64) {
-        while let Some(held) = self.entries.pop_front_if(|held| held.entry.log_id.index() < next) {
-            self.bytes -= held.bytes;
+        while let Some(cached) =
+            self.entries.pop_front_if(|cached| cached.entry.log_id.index() < next)
+        {
+            self.bytes -= cached.bytes;
         }
         self.first = self.first.max(next);
     }
@@ -92,10 +96,10 @@ impl Tail {
     fn shrink(&mut self) {
         let (bytes_max, written) = (self.bytes_max, self.written);
         while self.bytes > bytes_max
-            && let Some(held) =
-                self.entries.pop_front_if(|held| held.entry.log_id.index() < written)
+            && let Some(cached) =
+                self.entries.pop_front_if(|cached| cached.entry.log_id.index() < written)
         {
-            self.bytes -= held.bytes;
+            self.bytes -= cached.bytes;
             self.first += 1;
         }
     }

@@ -29,31 +29,31 @@ fn indexes(tail: &Tail, range: std::ops::Range<u64>, limits: Limits) -> Vec<u64>
 }
 
 #[test]
-fn tail_keeps_what_is_not_written_whatever_its_size() {
+fn tail_keeps_unwritten_entries_regardless_of_size() {
     let mut tail = tail_of(20, 50);
     assert_eq!((tail.first(), tail.bytes()), (0, 200));
-    tail.written_below(10);
+    tail.mark_written_below(10);
     assert_eq!((tail.first(), tail.bytes()), (10, 100));
-    tail.written_below(20);
+    tail.mark_written_below(20);
     assert_eq!((tail.first(), tail.bytes()), (15, 50));
     assert_eq!(indexes(&tail, 16..19, Limits::NONE), [16, 17, 18]);
 }
 
 #[test]
-fn tail_truncated_pins_what_is_appended_instead() {
+fn truncated_tail_keeps_replacement_entries_until_written() {
     let mut tail = tail_of(10, 0);
-    tail.written_below(10);
+    tail.mark_written_below(10);
     assert_eq!(tail.first(), 10);
     tail.truncate(4);
     tail.forget_written_from(4);
     tail.push(entry(4), 10);
     assert_eq!((tail.first(), tail.bytes()), (4, 10), "not written yet in its new form");
-    tail.written_below(5);
+    tail.mark_written_below(5);
     assert_eq!(tail.bytes(), 0);
 }
 
 #[test]
-fn tail_purged_beyond_its_end_starts_anew() {
+fn tail_purged_past_its_end_restarts_empty() {
     let mut tail = tail_of(5, 1000);
     tail.purge_below(3);
     assert_eq!(indexes(&tail, 3..5, Limits::NONE), [3, 4]);
@@ -80,7 +80,7 @@ fn open(directory: &Path) -> Store {
 
 /// RocksDB treats the end of a file deletion range as inclusive.
 #[tokio::test(flavor = "multi_thread")]
-async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
+async fn purge_keeps_the_last_entry_of_a_partly_purged_table() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     for start in [0, 20, 40, 60] {
@@ -113,7 +113,7 @@ async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
 
 /// Early versions could leave the log in this state after a purge.
 #[tokio::test(flavor = "multi_thread")]
-async fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
+async fn log_missing_the_first_unpurged_entry_keeps_the_rest() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     let mut log = store.log();

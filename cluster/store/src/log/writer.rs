@@ -135,7 +135,7 @@ fn write_loop(
         if let Some(next) = next
             && result.is_ok()
         {
-            core.index.lock().tail.written_below(next);
+            core.index.lock().tail.mark_written_below(next);
         }
         match (pending, result) {
             (None, _) => {}

@@ -37,8 +37,8 @@ impl StateCore {
             outcomes.extend(apply_one(&mut overlay, &mut position, entry)?);
             let index = entry.log_id.index();
             if let Some(fault) = &self.options.fault {
-                let interfered = fault.after_apply(index, &mut overlay);
-                interfered.map_err(|error| unreadable(index, error))?;
+                let injected = fault.after_apply(index, &mut overlay);
+                injected.map_err(|error| unreadable(index, error))?;
             }
             if Checkpoints::is_due(index) {
                 let digest = LedgerView::new(&overlay).digest();

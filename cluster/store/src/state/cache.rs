@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::state::{Changes, Direction, Visit};
+use raftpool_ledger::state::{Changes, Direction, ScanVisitor};
 use raftpool_ledger::{StateError, StateRead};
 
 const SLOTS: usize = 16_384;
@@ -32,10 +32,10 @@ pub(super) struct RecordCache {
 struct Slot {
     record: Option<Box<(Vec<u8>, Value)>>,
     /// Checksum of the record's key.
-    kept: u32,
+    cached: u32,
     /// Checksum of the most recently requested key. A record is cached only after two consecutive
     /// requests, so that the rarely read miners of a large pool cause no copies or evictions.
-    asked: u32,
+    last_requested: u32,
 }
 
 impl Default for RecordCache {
@@ -66,13 +66,13 @@ impl RecordCache {
 
     fn get(&mut self, key: &[u8], database: &dyn StateRead) -> Result<Value, StateError> {
         let (checksum, slot) = self.slot_of(key);
-        let is_asked_again = std::mem::replace(&mut slot.asked, checksum) == checksum;
+        let is_repeated = std::mem::replace(&mut slot.last_requested, checksum) == checksum;
         if let Some(value) = slot.find(checksum, key) {
             return Ok(value.clone());
         }
         let value = database.get(key)?.map(Cow::into_owned);
-        if is_asked_again && fits(key, &value) {
-            slot.kept = checksum;
+        if is_repeated && fits(key, &value) {
+            slot.cached = checksum;
             slot.record = Some(Box::new((key.to_vec(), value.clone())));
         }
         Ok(value)
@@ -87,7 +87,7 @@ impl RecordCache {
 impl Slot {
     fn find(&mut self, checksum: u32, key: &[u8]) -> Option<&mut Value> {
         let (known, value) = self.record.as_deref_mut()?;
-        (self.kept == checksum && known == key).then_some(value)
+        (self.cached == checksum && known == key).then_some(value)
     }
 }
 
@@ -116,7 +116,7 @@ impl StateRead for Cached<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         self.database.scan(start, end, direction, visit)
     }
@@ -133,13 +133,14 @@ mod tests {
     fn keys() -> Vec<Vec<u8>> {
         let numbers = || (0_u32..).map(|number| number.to_be_bytes().to_vec());
         let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);
-        let twins = [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
-        assert_eq!(crc32c::crc32c(&twins[0]), crc32c::crc32c(&twins[1]));
-        numbers().take(3).chain(neighbours.take(3)).chain(twins).collect()
+        let collisions =
+            [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
+        assert_eq!(crc32c::crc32c(&collisions[0]), crc32c::crc32c(&collisions[1]));
+        numbers().take(3).chain(neighbours.take(3)).chain(collisions).collect()
     }
 
     #[test]
-    fn reads_are_those_of_the_database_whatever_is_written_and_forgotten() {
+    fn reads_match_the_database_after_writes_and_evictions() {
         let (mut random, keys) = (StdRng::seed_from_u64(1), keys());
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
         for step in 0..20_000 {
@@ -154,13 +155,13 @@ mod tests {
                 let found = cache.get(key, &database).unwrap();
                 assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
-            let kept = cache.slot_of(key).1.record.as_deref();
-            assert!(kept.is_none_or(|(key, value)| fits(key, value)), "step {step}");
+            let cached = cache.slot_of(key).1.record.as_deref();
+            assert!(cached.is_none_or(|(key, value)| fits(key, value)), "step {step}");
         }
     }
 
     #[test]
-    fn a_crowd_that_is_read_once_does_not_push_out_what_is_read_often() {
+    fn one_off_reads_do_not_evict_hot_records() {
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
         database.commit(Changes::from([(b"often".to_vec(), Some(vec![7]))]));
         for _ in 0..2 {

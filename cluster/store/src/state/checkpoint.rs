@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn newest_checkpoints_are_kept_and_those_above_a_snapshot_forgotten() {
+    fn newest_checkpoints_are_kept_and_those_above_a_snapshot_dropped() {
         let checkpoints = Checkpoints::default();
         checkpoints.extend((0..300).map(|number| at(number * 64)).collect());
         let kept = checkpoints.all();

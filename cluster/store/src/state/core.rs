@@ -12,7 +12,7 @@ use super::cache::RecordCache;
 use super::checkpoint::Checkpoints;
 use super::generation;
 use super::outcomes::Outcomes;
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::header;
@@ -35,7 +35,7 @@ pub(crate) struct StateCore {
     /// Path of `state/`.
     pub(super) directory: PathBuf,
     pub(crate) options: StoreOptions,
-    pub(super) claim: Mutex<Option<Claim>>,
+    pub(super) claim: Mutex<Option<DirectoryClaim>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) fail_stop: Arc<FailStop>,
     pub(crate) position: Mutex<Position>,
@@ -43,7 +43,7 @@ pub(crate) struct StateCore {
     pub(super) checkpoints: Checkpoints,
     pub(super) outcomes: Outcomes,
     /// Ensures that only one backup is created at a time.
-    pub(crate) backing_up: Mutex<()>,
+    pub(crate) backup_lock: Mutex<()>,
 }
 
 /// The last applied entry and the membership at that point.
@@ -76,7 +76,7 @@ impl StateCore {
         directory: PathBuf,
         snapshots: Snapshots,
         options: &StoreOptions,
-        claim: Claim,
+        claim: DirectoryClaim,
         fail_stop: Arc<FailStop>,
     ) -> Result<Self, StoreError> {
         let current = generation::current(&directory)?;
@@ -96,7 +96,7 @@ impl StateCore {
             applied,
             checkpoints: Checkpoints::default(),
             outcomes: Outcomes::default(),
-            backing_up: Mutex::new(()),
+            backup_lock: Mutex::new(()),
         })
     }
 
@@ -161,7 +161,7 @@ impl StateCore {
 fn open_database(
     path: &Path,
     options: &StoreOptions,
-    claim: Claim,
+    claim: DirectoryClaim,
 ) -> Result<Database, StoreError> {
     let database = Database::open_state(path, options, claim)?;
     let expected = options.identity.cluster_id;

@@ -21,7 +21,7 @@ const KEPT_MAX: usize = 16_384;
 const BYTES_MAX: usize = 8 << 20;
 /// Approximate memory use of one outcome, and of each rejected share in it.
 const OUTCOME_BYTES: usize = 128;
-const REFUSAL_BYTES: usize = 192;
+const REJECTION_BYTES: usize = 192;
 
 /// A command's outcome and log position.
 #[derive(Debug)]
@@ -35,10 +35,10 @@ pub(super) struct Applied {
 
 /// The newest outcomes, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Outcomes(Mutex<Kept>);
+pub(super) struct Outcomes(Mutex<RecentOutcomes>);
 
 #[derive(Debug, Default)]
-struct Kept {
+struct RecentOutcomes {
     newest: VecDeque<Applied>,
     bytes: usize,
 }
@@ -58,15 +58,15 @@ impl Outcomes {
         }
     }
 
-    pub(super) fn of(&self, index: u64, term: u64) -> Option<Outcome> {
+    pub(super) fn get(&self, index: u64, term: u64) -> Option<Outcome> {
         let kept = self.0.lock();
-        let place = kept.newest.binary_search_by_key(&index, |each| each.index);
-        let applied = kept.newest.get(place.ok()?)?;
+        let position = kept.newest.binary_search_by_key(&index, |each| each.index);
+        let applied = kept.newest.get(position.ok()?)?;
         (applied.term == term).then(|| kept.first_outcome(applied).clone())
     }
 }
 
-impl Kept {
+impl RecentOutcomes {
     /// Returns a command's outcome. For an already credited batch, returns the original outcome if
     /// it is still retained.
     fn first_outcome<'a>(&'a self, applied: &'a Applied) -> &'a Outcome {
@@ -82,11 +82,11 @@ impl Kept {
 }
 
 fn bytes_of(applied: &Applied) -> usize {
-    let refused = match &applied.outcome {
-        Outcome::SharesCredited { refused, .. } => refused.len(),
+    let rejected = match &applied.outcome {
+        Outcome::SharesCredited { rejected, .. } => rejected.len(),
         _ => 0,
     };
-    OUTCOME_BYTES + refused * REFUSAL_BYTES
+    OUTCOME_BYTES + rejected * REJECTION_BYTES
 }
 
 #[cfg(test)]
@@ -95,11 +95,11 @@ mod tests {
 
     use super::*;
 
-    fn applied(index: u64, term: u64, refused: u32) -> Applied {
-        let refused = (0..refused).map(|position| (position, Rejection::NoSettings));
+    fn applied(index: u64, term: u64, rejected: u32) -> Applied {
+        let rejected = (0..rejected).map(|position| (position, Rejection::NoSettings));
         let outcome = Outcome::SharesCredited {
             credited: u32::try_from(index).unwrap(),
-            refused: refused.collect(),
+            rejected: rejected.collect(),
         };
         Applied { index, term, batch: Some(batch(index)), outcome }
     }
@@ -110,14 +110,14 @@ mod tests {
     }
 
     fn credited(outcomes: &Outcomes, index: u64, term: u64) -> Option<u32> {
-        match outcomes.of(index, term)? {
+        match outcomes.get(index, term)? {
             Outcome::SharesCredited { credited, .. } => Some(credited),
             other => panic!("{other:?}"),
         }
     }
 
     #[test]
-    fn an_outcome_is_that_of_its_index_and_term_and_of_no_other() {
+    fn outcome_is_returned_only_for_its_index_and_term() {
         let outcomes = Outcomes::default();
         // Entries without a command have no outcome.
         outcomes.extend(vec![applied(3, 1, 0), applied(5, 2, 0)]);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_batch_has_the_outcome_of_its_first_time_while_that_is_known() {
+    fn repeated_batch_returns_its_original_outcome_while_retained() {
         let outcomes = Outcomes::default();
         let again = |index, sequence| Applied {
             batch: Some(batch(sequence)),
@@ -139,16 +139,16 @@ mod tests {
         };
         outcomes.extend(vec![applied(3, 1, 2), applied(4, 1, 0), again(5, 3)]);
         outcomes.extend(vec![again(6, 3), again(7, 4), again(8, 1)]);
-        let first = outcomes.of(3, 1).unwrap();
-        assert!(matches!(&first, Outcome::SharesCredited { refused, .. } if refused.len() == 2));
-        assert_eq!(outcomes.of(5, 2), Some(first.clone()));
-        assert_eq!(outcomes.of(6, 2), Some(first));
+        let first = outcomes.get(3, 1).unwrap();
+        assert!(matches!(&first, Outcome::SharesCredited { rejected, .. } if rejected.len() == 2));
+        assert_eq!(outcomes.get(5, 2), Some(first.clone()));
+        assert_eq!(outcomes.get(6, 2), Some(first));
         assert_eq!(credited(&outcomes, 7, 2), Some(4));
-        assert_eq!(outcomes.of(8, 2), Some(Outcome::AlreadyCredited));
+        assert_eq!(outcomes.get(8, 2), Some(Outcome::AlreadyCredited));
     }
 
     #[test]
-    fn the_oldest_are_forgotten() {
+    fn oldest_outcomes_are_evicted() {
         let outcomes = Outcomes::default();
         let kept_max = KEPT_MAX as u64;
         outcomes.extend((0..kept_max).map(|index| applied(index, 1, 0)).collect());
@@ -159,9 +159,9 @@ mod tests {
     }
 
     #[test]
-    fn large_ones_push_others_out_but_none_that_was_applied_with_them() {
+    fn large_outcomes_evict_only_outcomes_of_earlier_writes() {
         let outcomes = Outcomes::default();
-        let all = u32::try_from(BYTES_MAX / REFUSAL_BYTES).unwrap();
+        let all = u32::try_from(BYTES_MAX / REJECTION_BYTES).unwrap();
         outcomes.extend(vec![applied(1, 1, 0)]);
         outcomes.extend(vec![applied(2, 1, all), applied(3, 1, all)]);
         assert_eq!(credited(&outcomes, 1, 1), None);

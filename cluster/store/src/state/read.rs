@@ -62,7 +62,7 @@ impl StateReader {
     /// repeated share batch returns its original outcome, or [`Outcome::AlreadyCredited`] if that
     /// was lost for one of the same reasons.
     pub fn outcome(&self, index: u64, term: u64) -> Option<Outcome> {
-        self.core.outcomes.of(index, term)
+        self.core.outcomes.get(index, term)
     }
 
     /// Returns the ledger digests at the latest multiples of 64 applied since the store was opened,
@@ -80,7 +80,7 @@ fn read_error(error: impl std::error::Error + Send + Sync + 'static) -> StateErr
     StateError::Read(Box::new(error))
 }
 
-fn unread_ledger(source: rocksdb::Error) -> StateError {
+fn ledger_read_error(source: rocksdb::Error) -> StateError {
     read_error(StoreError::read("ledger")(source))
 }
 
@@ -107,7 +107,7 @@ impl StateRead for StateView<'_> {
 
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
         let value = self.snapshot.get_cf(self.ledger, key);
-        Ok(value.map_err(unread_ledger)?.map(Cow::Owned))
+        Ok(value.map_err(ledger_read_error)?.map(Cow::Owned))
     }
 
     fn scan(
@@ -128,7 +128,7 @@ impl StateRead for StateView<'_> {
             Direction::Descending => IteratorMode::End,
         };
         for pair in self.snapshot.iterator_cf_opt(self.ledger, options, mode) {
-            let (key, value) = pair.map_err(unread_ledger)?;
+            let (key, value) = pair.map_err(ledger_read_error)?;
             if visit(&key, &value).is_break() {
                 break;
             }

@@ -11,19 +11,19 @@ use raftpool_ledger::command::FollowAddress;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::addresses_in;
 
-use super::{Caller, Desk, Visit, bad_field, name_of};
+use super::{AccountRequest, Caller, UserService, bad_field, canonical_name};
 use crate::app::App;
 use crate::dto::account::{AccountMiner, AccountMiners, AskChallenge, SignedText, SigningPurpose};
 use crate::dto::miner::MinerDetail;
 use crate::dto::owner::OwnerChallenge;
-use crate::owners::{self, Aim};
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner};
-use crate::private::{Given, done, not_kept, of_body};
+use crate::input::trimmed;
+use crate::owners::{self, ChallengePurpose};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, PathParams};
+use crate::private::{JsonBody, no_content, parse_body, uncached};
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::routes::asking::unknown_miner;
-use crate::typed::trimmed;
+use crate::routes::common::unknown_miner;
 
 /// Lists the account's addresses of the coin, with their statistics.
 #[utoipa::path(
@@ -39,11 +39,11 @@ use crate::typed::trimmed;
 )]
 pub(super) async fn account_addresses(
     State(app): State<App>,
-    asked: Asked,
+    params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (offline, template) = (app.offline_after(), app.live.node().template);
-    let read = caller.read_own(asked.min_index, move |view, caller| {
+    let read = caller.read_own(params.min_index, move |view, caller| {
         let mut items = Vec::new();
         for followed in addresses_in(&caller.record, view.coin_id()) {
             items.push(AccountMiner {
@@ -54,7 +54,7 @@ pub(super) async fn account_addresses(
         }
         Ok(AccountMiners { items })
     });
-    Ok(not_kept(read.await?))
+    Ok(uncached(read.await?))
 }
 
 /// Tracks an address that has accepted shares.
@@ -67,12 +67,12 @@ pub(super) async fn account_addresses(
     security(("account" = []))
 )]
 pub(super) async fn follow_address(
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let miner = with_work(&caller.desk, &address).await?;
-    Ok(done(caller.change(following(miner)).await?))
+    let miner = known_miner(&caller.service, &address).await?;
+    Ok(no_content(caller.change(follow_change(miner)).await?))
 }
 
 /// Stops tracking an address and gives up its ownership.
@@ -85,12 +85,12 @@ pub(super) async fn follow_address(
     security(("account" = []))
 )]
 pub(super) async fn unfollow_address(
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let miner = canonical(&caller.desk, &address)?;
-    Ok(done(caller.change(Change::UnfollowAddress(miner)).await?))
+    let miner = canonical(&caller.service, &address)?;
+    Ok(no_content(caller.change(Change::UnfollowAddress(miner)).await?))
 }
 
 /// Creates an account challenge for a wallet to sign.
@@ -110,19 +110,19 @@ pub(super) async fn unfollow_address(
 )]
 pub(super) async fn account_challenge(
     State(app): State<App>,
-    _: Asked,
-    visit: Visit,
+    _: QueryParams,
+    request: AccountRequest,
     headers: HeaderMap,
-    body: Given<AskChallenge>,
+    body: JsonBody<AskChallenge>,
 ) -> Result<Response, Problem> {
-    let asked = of_body(body)?;
-    let name = name_of(&asked.name)?;
-    let aim = match asked.purpose {
-        SigningPurpose::Own => Aim::Own(&name),
-        SigningPurpose::Reset => Aim::Reset(&name),
+    let params = parse_body(body)?;
+    let name = canonical_name(&params.name)?;
+    let purpose = match params.purpose {
+        SigningPurpose::Own => ChallengePurpose::Own(&name),
+        SigningPurpose::Reset => ChallengePurpose::Reset(&name),
     };
-    let miner = canonical(&visit.desk, &asked.address)?;
-    Ok(not_kept(owners::text_to_sign(&app, &miner, aim, &headers).await?))
+    let miner = canonical(&request.service, &params.address)?;
+    Ok(uncached(owners::create_challenge(&app, &miner, purpose, &headers).await?))
 }
 
 /// Makes the account the owner of an address, replacing any previous owner.
@@ -140,35 +140,35 @@ pub(super) async fn account_challenge(
 )]
 pub(super) async fn own_address(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
-    body: Given<SignedText>,
+    body: JsonBody<SignedText>,
 ) -> Result<Response, Problem> {
     // Check this before the challenge is consumed.
-    caller.stepped_up()?;
-    let (miner, given) = (canonical(&caller.desk, &address)?, of_body(body)?);
-    let aim = Aim::Own(&caller.name);
-    let signed = owners::check_signed(&app, &miner, aim, &given.text, &given.signature).await?;
+    caller.require_step_up()?;
+    let (miner, input) = (canonical(&caller.service, &address)?, parse_body(body)?);
+    let purpose = ChallengePurpose::Own(&caller.name);
+    let signed = owners::check_signed(&app, &miner, purpose, &input.text, &input.signature).await?;
     let own = |proof| caller.change(Change::OwnAddress(proof));
-    Ok(done(owners::spend(&app, &miner, signed, own).await?))
+    Ok(no_content(owners::consume_challenge(&app, &miner, signed, own).await?))
 }
 
 /// Returns the canonical form of an address, or an error if it has no accepted shares.
-async fn with_work(desk: &Desk, typed: &str) -> Result<String, Problem> {
-    let miner = canonical(desk, typed)?;
+async fn known_miner(service: &UserService, typed: &str) -> Result<String, Problem> {
+    let miner = canonical(service, typed)?;
     let wanted = miner.clone();
-    match desk.look(move |view, _| view.miner(&wanted)).await? {
+    match service.lookup(move |view, _| view.miner(&wanted)).await? {
         Some(_) => Ok(miner),
         None => Err(Problem::new(problem::NOT_FOUND, unknown_miner(&miner))),
     }
 }
 
-pub(super) fn canonical(desk: &Desk, typed: &str) -> Result<String, Problem> {
-    let miner = desk.issuer.canonical_address(trimmed(typed));
+pub(super) fn canonical(service: &UserService, typed: &str) -> Result<String, Problem> {
+    let miner = service.issuer.canonical_address(trimmed(typed));
     miner.map_err(|error| bad_field("address", error))
 }
 
-pub(super) fn following(miner: String) -> Change {
+pub(super) fn follow_change(miner: String) -> Change {
     Change::FollowAddress(FollowAddress { miner, ..FollowAddress::default() })
 }

@@ -14,8 +14,8 @@ use raftpool_ledger::users::{by_user, credential_hash, is_stepped_up};
 use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_ledger::{Rejection, StateError, UserRejection};
 
-use super::desk::refusal;
-use super::{Entrance, Visit};
+use super::service::rejection_problem;
+use super::{AccountRequest, ListenerKind};
 use crate::dto::account::Access;
 use crate::problem::{self, Problem};
 use crate::reading::At;
@@ -37,14 +37,14 @@ pub(crate) struct Caller {
     /// The coin that the request's path selects.
     pub(crate) coin: CoinId,
     pub(super) now_ms: u64,
-    visit: Visit,
+    request: AccountRequest,
 }
 
 impl Deref for Caller {
-    type Target = Visit;
+    type Target = AccountRequest;
 
-    fn deref(&self) -> &Visit {
-        &self.visit
+    fn deref(&self) -> &AccountRequest {
+        &self.request
     }
 }
 
@@ -52,8 +52,8 @@ impl<S: Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let visit = Visit::from_request_parts(parts, state).await?;
-        let Some(caller) = Self::find(&visit).await? else {
+        let request = AccountRequest::from_request_parts(parts, state).await?;
+        let Some(caller) = Self::find(&request).await? else {
             let detail = "the session, token or link is missing or has expired; log in to continue";
             return Err(Problem::new(problem::LOGIN_REQUIRED, detail));
         };
@@ -71,31 +71,31 @@ impl Caller {
     /// Returns the logged-in user, for endpoints that also work without accounts. Ignores the
     /// cookie of a cross-site request.
     pub(crate) async fn logged_in(parts: &Parts) -> Result<Option<Self>, Problem> {
-        let Ok(visit) = Visit::of(parts) else {
+        let Ok(request) = AccountRequest::of(parts) else {
             return Ok(None);
         };
-        let caller = Self::find(&visit).await?;
+        let caller = Self::find(&request).await?;
         Ok(caller.filter(|caller| caller.access == Access::Session))
     }
 
     /// Authenticates the request. A bearer token takes precedence over a cookie, because a
     /// logged-in user may open another user's link.
-    pub(super) async fn find(visit: &Visit) -> Result<Option<Self>, Problem> {
-        let desk = &visit.desk;
-        let bearer = bearer(visit).filter(|_| desk.entrance == Entrance::Public);
-        let Some(hash) = bearer.or_else(|| visit.cookie()).map(credential_hash) else {
+    pub(super) async fn find(request: &AccountRequest) -> Result<Option<Self>, Problem> {
+        let service = &request.service;
+        let bearer = bearer(request).filter(|_| service.listener == ListenerKind::Public);
+        let Some(hash) = bearer.or_else(|| request.cookie()).map(credential_hash) else {
             return Ok(None);
         };
         // The credential may have just been created or revoked through another node.
-        desk.confirm().await?;
-        let found = desk.look(move |view, now_ms| {
+        service.linearize().await?;
+        let found = service.lookup(move |view, now_ms| {
             Ok((view.authenticate(&hash, now_ms)?, view.coin_id(), now_ms))
         });
         let (Some((record, credential)), coin, now_ms) = found.await? else {
             return Ok(None);
         };
         let access = match (credential.kind(), bearer) {
-            (kind, None) if kind == desk.entrance.session_kind() => Access::Session,
+            (kind, None) if kind == service.listener.session_kind() => Access::Session,
             (CredentialKind::ApiToken, Some(_)) if credential.is_read_only => Access::ReadOnlyToken,
             (CredentialKind::ApiToken, Some(_)) => Access::Token,
             (CredentialKind::ReadLink, Some(_)) => Access::Link,
@@ -104,7 +104,7 @@ impl Caller {
         Ok(Some(Self {
             user: record.id,
             name: record.name.clone(),
-            visit: visit.clone(),
+            request: request.clone(),
             hash,
             access,
             record,
@@ -115,7 +115,7 @@ impl Caller {
     }
 
     /// Rejects read-only links, which are shared with other people.
-    pub(crate) fn no_link(&self) -> Result<(), Problem> {
+    pub(crate) fn deny_link(&self) -> Result<(), Problem> {
         let detail = "a read-only link gives access only to addresses, groups and workers";
         match self.access {
             Access::Link => Err(Problem::new(problem::FORBIDDEN, detail)),
@@ -124,25 +124,25 @@ impl Caller {
     }
 
     /// Rejects tokens and links.
-    pub(crate) fn session_only(&self) -> Result<(), Problem> {
+    pub(crate) fn require_session(&self) -> Result<(), Problem> {
         match self.access {
             Access::Session => Ok(()),
-            _ => Err(refusal(&Rejection::User(UserRejection::SessionNeeded))),
+            _ => Err(rejection_problem(&Rejection::User(UserRejection::SessionNeeded))),
         }
     }
 
     /// Requires a session whose user has authenticated recently.
-    pub(crate) fn stepped_up(&self) -> Result<(), Problem> {
-        self.session_only()?;
+    pub(crate) fn require_step_up(&self) -> Result<(), Problem> {
+        self.require_session()?;
         match is_stepped_up(&self.credential, self.now_ms) {
             true => Ok(()),
-            false => Err(refusal(&Rejection::User(UserRejection::StepUpNeeded))),
+            false => Err(rejection_problem(&Rejection::User(UserRejection::StepUpNeeded))),
         }
     }
 
     /// Proposes a change to the account and returns its log index.
     pub(crate) async fn change(&self, change: Change) -> Result<u64, Problem> {
-        self.desk.propose(by_user(&self.hash, change)).await
+        self.service.propose(by_user(&self.hash, change)).await
     }
 
     /// Reads the ledger in the accounts' read lane.
@@ -151,7 +151,7 @@ impl Caller {
         min_index: Option<u64>,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send + 'static,
     ) -> Result<At<T>, Problem> {
-        self.desk.reader.read(min_index, query).await
+        self.service.reader.read(min_index, query).await
     }
 
     /// Like [`Self::read`], but also passes the caller with the account record as of that read.
@@ -181,7 +181,7 @@ impl Caller {
 
 /// Returns the bearer token. Ignores other schemes, because a reverse proxy may require its own
 /// password.
-fn bearer(visit: &Visit) -> Option<&str> {
-    let (scheme, token) = visit.header("authorization")?.split_once(' ')?;
+fn bearer(request: &AccountRequest) -> Option<&str> {
+    let (scheme, token) = request.header("authorization")?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }

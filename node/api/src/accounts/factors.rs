@@ -8,8 +8,8 @@ use raftpool_secrets::{Purpose, recovery, totp};
 
 use super::{Caller, bad_field};
 use crate::dto::account::{NewPassword, NewTotp, RecoveryCodesMade, TotpOffer};
-use crate::parameters::Asked;
-use crate::private::{Given, created, done, of_body};
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, created, no_content, parse_body};
 use crate::problem::Problem;
 
 /// Changes the password, ends all other sessions, and cancels any pending recovery methods and
@@ -23,19 +23,19 @@ use crate::problem::Problem;
     security(("cookie" = []))
 )]
 pub(super) async fn change_password(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<NewPassword>,
+    body: JsonBody<NewPassword>,
 ) -> Result<Response, Problem> {
-    let sealed = caller.seal_new_password(of_body(body)?).await?;
-    Ok(done(caller.change(Change::SetPassword(sealed)).await?))
+    let sealed = caller.seal_new_password(parse_body(body)?).await?;
+    Ok(no_content(caller.change(Change::SetPassword(sealed)).await?))
 }
 
 impl Caller {
     pub(super) async fn seal_new_password(&self, new: NewPassword) -> Result<Vec<u8>, Problem> {
-        self.stepped_up()?;
-        self.attempt()?;
-        let (accounts, issuer) = (&self.desk.accounts, &*self.desk.issuer);
+        self.require_step_up()?;
+        self.count_attempt()?;
+        let (accounts, issuer) = (&self.service.accounts, &*self.service.issuer);
         accounts.seal_password(issuer, self.user, &self.name, &new.password).await
     }
 }
@@ -50,12 +50,12 @@ impl Caller {
     responses((status = 200, description = "A new TOTP secret", body = TotpOffer)),
     security(("cookie" = []))
 )]
-pub(super) async fn offer_totp(_: Asked, caller: Caller) -> Result<Json<TotpOffer>, Problem> {
-    caller.stepped_up()?;
+pub(super) async fn offer_totp(_: QueryParams, caller: Caller) -> Result<Json<TotpOffer>, Problem> {
+    caller.require_step_up()?;
     let pool_name = caller.pool_name().await;
-    let secret = &caller.desk.issuer.random()[..totp::SECRET_BYTES];
+    let secret = &caller.service.issuer.random()[..totp::SECRET_BYTES];
     Ok(Json(TotpOffer {
-        secret: totp::text_of(secret),
+        secret: totp::encode_secret(secret),
         uri: totp::uri(secret, &pool_name, &caller.name),
     }))
 }
@@ -71,22 +71,22 @@ pub(super) async fn offer_totp(_: Asked, caller: Caller) -> Result<Json<TotpOffe
     security(("cookie" = []))
 )]
 pub(super) async fn set_totp(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<NewTotp>,
+    body: JsonBody<NewTotp>,
 ) -> Result<Response, Problem> {
-    let (desk, given) = (&caller.desk, of_body(body)?);
-    let secret = totp::secret_of(&given.secret);
+    let (service, input) = (&caller.service, parse_body(body)?);
+    let secret = totp::decode_secret(&input.secret);
     let secret = secret.ok_or_else(|| {
         bad_field("secret", "must be the secret that the pool generated, unchanged")
     })?;
-    let step = totp::step_of(&secret, &given.code, desk.clock.now_ms());
+    let step = totp::matching_step(&secret, &input.code, service.clock.now_ms());
     let why =
         "does not match the current authenticator code; check the secret and the device's clock";
     let step = step.ok_or_else(|| bad_field("code", why))?;
     let change = |recovery_codes| {
         Change::SetTotp(SetTotp {
-            sealed_secret: desk.seal(Purpose::TOTP, caller.user, &secret),
+            sealed_secret: service.seal(Purpose::TOTP, caller.user, &secret),
             step,
             recovery_codes,
         })
@@ -103,8 +103,8 @@ pub(super) async fn set_totp(
                                             longer accepted")),
     security(("cookie" = []))
 )]
-pub(super) async fn remove_totp(_: Asked, caller: Caller) -> Result<Response, Problem> {
-    Ok(done(caller.change(Change::RemoveTotp(true)).await?))
+pub(super) async fn remove_totp(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
+    Ok(no_content(caller.change(Change::RemoveTotp(true)).await?))
 }
 
 /// Generates new recovery codes, replacing the previous ones.
@@ -115,10 +115,13 @@ pub(super) async fn remove_totp(_: Asked, caller: Caller) -> Result<Response, Pr
     responses((status = 201, description = "The new recovery codes", body = RecoveryCodesMade)),
     security(("cookie" = []))
 )]
-pub(super) async fn renew_recovery_codes(_: Asked, caller: Caller) -> Result<Response, Problem> {
-    let (texts, codes) = draw_codes(&caller);
+pub(super) async fn renew_recovery_codes(
+    _: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (texts, codes) = generate_codes(&caller);
     let index = caller.change(Change::SetRecoveryCodes(codes)).await?;
-    Ok(told(index, texts))
+    Ok(codes_response(index, texts))
 }
 
 /// Adds a second factor. If the account has no recovery codes, the same command also sets them.
@@ -127,21 +130,22 @@ pub(super) async fn add_factor(
     change: impl FnOnce(Option<RecoveryCodes>) -> Change,
 ) -> Result<Response, Problem> {
     let has_none = caller.record.recovery_code_hashes.is_empty();
-    let (texts, codes) = has_none.then(|| draw_codes(caller)).unzip();
+    let (texts, codes) = has_none.then(|| generate_codes(caller)).unzip();
     let index = caller.change(change(codes)).await?;
-    Ok(told(index, texts.unwrap_or_default()))
+    Ok(codes_response(index, texts.unwrap_or_default()))
 }
 
-fn draw_codes(caller: &Caller) -> (Vec<String>, RecoveryCodes) {
-    let draw = |_| {
-        let (text, hash) = recovery::make(&caller.user.to_be_bytes(), caller.desk.issuer.random());
+fn generate_codes(caller: &Caller) -> (Vec<String>, RecoveryCodes) {
+    let generate = |_| {
+        let (text, hash) =
+            recovery::generate(&caller.user.to_be_bytes(), caller.service.issuer.random());
         (text, hash.to_vec())
     };
-    let (texts, hashes) = (0..recovery::CODES).map(draw).unzip();
+    let (texts, hashes) = (0..recovery::CODES).map(generate).unzip();
     (texts, RecoveryCodes { hashes })
 }
 
-fn told(index: u64, recovery_codes: Vec<String>) -> Response {
-    let made = RecoveryCodesMade { index, recovery_codes };
-    created(index, &made)
+fn codes_response(index: u64, recovery_codes: Vec<String>) -> Response {
+    let body = RecoveryCodesMade { index, recovery_codes };
+    created(index, &body)
 }

@@ -12,7 +12,7 @@ use raftpool_secrets::password::Hasher;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::problem::{self, Problem};
-use crate::rates::Rates;
+use crate::rate_limit::IpRateLimiter;
 
 /// Maximum number of queued or running hashes per lane.
 const WAITING_MAX: usize = 16;
@@ -20,7 +20,7 @@ const WAITING_MAX: usize = 16;
 /// nothing has changed.
 const WAIT_MAX: Duration = Duration::from_secs(25);
 /// Logins per network and minute that may use the reserved lane. Half of them may come in a burst.
-const FEW_PER_MINUTE: u32 = 4;
+const RESERVED_PER_MINUTE: u32 = 4;
 /// A hash normally takes about 30 ms. One that takes this long was competing with share
 /// verification for the CPU.
 const STARVED: Duration = Duration::from_millis(400);
@@ -35,28 +35,28 @@ type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 pub(super) struct Hashing {
     /// Bounded by the permits of all lanes.
     jobs: mpsc::Sender<Job>,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     closed_at: Arc<Mutex<Option<Instant>>>,
     hashes: IntCounter,
 }
 
 /// A lane reserved for the first few logins of each network, so that users can log in during a
 /// guessing attack.
-pub(super) struct Reserved {
+pub(super) struct ReservedLane {
     lane: Hashing,
-    tries: Option<Rates>,
+    attempts: Option<IpRateLimiter>,
 }
 
-impl Reserved {
-    pub(super) fn beside(common: &Hashing) -> Self {
-        Self { lane: common.lane(), tries: Rates::new(FEW_PER_MINUTE) }
+impl ReservedLane {
+    pub(super) fn new(common: &Hashing) -> Self {
+        Self { lane: common.lane(), attempts: IpRateLimiter::new(RESERVED_PER_MINUTE) }
     }
 
     /// Counts a login. Returns the lane if the network is within its quota and the lane has
     /// capacity.
     pub(super) fn admit(&self, ip: IpAddr) -> Option<&Hashing> {
-        let (_, refusal) = self.tries.as_ref()?.count(ip);
-        (refusal.is_none() && self.lane.check_room().is_ok()).then_some(&self.lane)
+        let (_, rejection) = self.attempts.as_ref()?.count(ip);
+        (rejection.is_none() && self.lane.check_capacity().is_ok()).then_some(&self.lane)
     }
 }
 
@@ -66,14 +66,14 @@ impl Hashing {
         let thread = std::thread::Builder::new().name("passwords".into());
         thread.spawn(move || {
             let mut hasher = Hasher::default();
-            give_way(nice);
+            lower_priority(nice);
             for job in waiting {
                 job(&mut hasher);
             }
         })?;
         Ok(Self {
             jobs,
-            places: Arc::new(Semaphore::new(WAITING_MAX)),
+            permits: Arc::new(Semaphore::new(WAITING_MAX)),
             closed_at: Arc::default(),
             hashes,
         })
@@ -83,15 +83,15 @@ impl Hashing {
     /// another.
     pub(super) fn lane(&self) -> Self {
         Self {
-            places: Arc::new(Semaphore::new(WAITING_MAX)),
+            permits: Arc::new(Semaphore::new(WAITING_MAX)),
             closed_at: Arc::default(),
             ..self.clone()
         }
     }
 
     /// Fails early if the lane is full or closed, before any work is spent on the request.
-    pub(super) fn check_room(&self) -> Result<(), Problem> {
-        match self.places.available_permits() == 0 || self.is_closed() {
+    pub(super) fn check_capacity(&self) -> Result<(), Problem> {
+        match self.permits.available_permits() == 0 || self.is_closed() {
             true => Err(busy()),
             false => Ok(()),
         }
@@ -102,27 +102,27 @@ impl Hashing {
         &self,
         work: impl FnOnce(&mut Hasher) -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let place = Arc::clone(&self.places).try_acquire_owned();
-        let place = place.map_err(|_| busy())?;
-        let (answer, answered) = oneshot::channel();
+        let permit = Arc::clone(&self.permits).try_acquire_owned();
+        let permit = permit.map_err(|_| busy())?;
+        let (sender, response) = oneshot::channel();
         let lane = self.clone();
         let job = move |hasher: &mut Hasher| {
-            if !answer.is_closed() && !lane.is_closed() {
+            if !sender.is_closed() && !lane.is_closed() {
                 lane.hashes.inc();
                 let began = Instant::now();
                 let value = work(hasher);
-                lane.note_hash(began.elapsed());
-                drop(place);
-                let _ = answer.send(value);
+                lane.record_hash_time(began.elapsed());
+                drop(permit);
+                let _ = sender.send(value);
             }
         };
         self.jobs.send(Box::new(job)).map_err(|_| busy())?;
-        let answered = tokio::time::timeout(WAIT_MAX, answered).await;
-        answered.ok().and_then(Result::ok).ok_or_else(busy)
+        let response = tokio::time::timeout(WAIT_MAX, response).await;
+        response.ok().and_then(Result::ok).ok_or_else(busy)
     }
 
-    fn note_hash(&self, took: Duration) {
-        if took >= STARVED && self.places.available_permits() == 0 {
+    fn record_hash_time(&self, took: Duration) {
+        if took >= STARVED && self.permits.available_permits() == 0 {
             *self.closed_at() = Some(Instant::now());
         }
     }
@@ -144,7 +144,7 @@ fn busy() -> Problem {
 
 /// Lowers the calling thread's priority. Linux only, because elsewhere the nice value applies to
 /// the whole process.
-fn give_way(nice: i32) {
+fn lower_priority(nice: i32) {
     if cfg!(target_os = "linux")
         && nice > 0
         && let Err(error) = rustix::process::setpriority_process(None, nice)
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_hashing_thread_gives_way() {
+    async fn only_the_hashing_thread_lowers_its_priority() {
         let before = getpriority_process(None).unwrap();
         let there = start(19).run(|_| getpriority_process(None).unwrap()).await;
         assert_eq!(there, Ok(19));
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_full_lane_refuses_at_once_leaves_another_free_and_skips_who_has_gone() {
+    async fn full_lane_rejects_immediately_and_cancelled_jobs_are_skipped() {
         let public = start(0);
         let (release, released) = mpsc::channel::<()>();
         let mut first = Box::pin(public.run(move |_| released.recv().unwrap()));
@@ -182,8 +182,8 @@ mod tests {
         for _ in 1..WAITING_MAX {
             assert!(public.run(|_| ()).now_or_never().is_none());
         }
-        let refused = public.run(|_| ()).now_or_never().unwrap();
-        assert!(refused.unwrap_err().is(problem::TOO_MANY_REQUESTS));
+        let rejected = public.run(|_| ()).now_or_never().unwrap();
+        assert!(rejected.unwrap_err().is(problem::TOO_MANY_REQUESTS));
         let panel = public.lane();
         let mut last = Box::pin(panel.run(|_| ()));
         assert!((&mut last).now_or_never().is_none());
@@ -193,15 +193,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lane_that_is_full_while_hashes_starve_is_closed_for_a_while_and_no_other() {
+    async fn only_the_full_lane_closes_when_hashing_is_starved() {
         let public = start(0);
-        public.note_hash(STARVED);
-        public.places.forget_permits(WAITING_MAX);
-        public.note_hash(STARVED / 2);
+        public.record_hash_time(STARVED);
+        public.permits.forget_permits(WAITING_MAX);
+        public.record_hash_time(STARVED / 2);
         assert!(!public.is_closed());
-        public.note_hash(STARVED);
-        public.places.add_permits(WAITING_MAX);
-        assert!(public.check_room().is_err());
+        public.record_hash_time(STARVED);
+        public.permits.add_permits(WAITING_MAX);
+        assert!(public.check_capacity().is_err());
         assert_eq!(public.run(|_| ()).await, Err(busy()));
         assert_eq!(public.lane().run(|_| ()).await, Ok(()));
         *public.closed_at() = Instant::now().checked_sub(CLOSED_FOR);
@@ -209,14 +209,14 @@ mod tests {
     }
 
     #[test]
-    fn a_network_that_keeps_guessing_leaves_the_reserved_places_to_others() {
+    fn guessing_network_cannot_exhaust_the_reserved_lane() {
         let common = start(0);
-        let reserved = Reserved::beside(&common);
-        common.places.forget_permits(WAITING_MAX);
-        assert!(common.check_room().is_err());
+        let reserved = ReservedLane::new(&common);
+        common.permits.forget_permits(WAITING_MAX);
+        assert!(common.check_capacity().is_err());
         let is_admitted = |last| reserved.admit(IpAddr::from([192, 0, 2, last])).is_some();
         assert_eq!([1, 1, 1, 2].map(is_admitted), [true, true, false, true]);
-        reserved.lane.places.forget_permits(WAITING_MAX);
+        reserved.lane.permits.forget_permits(WAITING_MAX);
         assert!(!is_admitted(3));
     }
 }

@@ -15,15 +15,15 @@ use crate::dto::PageBack;
 use crate::dto::incentive::{
     AccountIncentives, ChoosePayee, DayCommission, ExportedIncentives, FullCredit,
 };
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner};
+use crate::input::without_whitespace;
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, PathParams};
 use crate::parameters::shared::BackInTime;
-use crate::private::{Given, not_kept, of_body};
+use crate::private::{JsonBody, parse_body, uncached};
 use crate::problem::Problem;
-use crate::readers::Today;
+use crate::readers::IncentivesReader;
 use crate::reading::At;
 use crate::referral_code;
-use crate::typed::without_blanks;
 
 /// Maximum number of commission days in an account export.
 const DAYS_EXPORTED_MAX: usize = 10_000;
@@ -40,9 +40,12 @@ const DAYS_EXPORTED_MAX: usize = 10_000;
     )),
     security(("account" = []))
 )]
-pub(super) async fn account_incentives(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    caller.no_link()?;
-    Ok(not_kept(caller.read_own(asked.min_index, read).await?))
+pub(super) async fn account_incentives(
+    params: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.deny_link()?;
+    Ok(uncached(caller.read_own(params.min_index, read).await?))
 }
 
 /// Sets the address that receives the account's commissions in the coin.
@@ -60,19 +63,19 @@ pub(super) async fn account_incentives(asked: Asked, caller: Caller) -> Result<R
     security(("cookie" = []))
 )]
 pub(super) async fn set_referrer(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<ChoosePayee>,
+    body: JsonBody<ChoosePayee>,
 ) -> Result<Response, Problem> {
-    let issuer = &*caller.desk.issuer;
-    let payee = issuer.canonical_address(&without_blanks(&of_body(body)?.payee));
+    let issuer = &*caller.service.issuer;
+    let payee = issuer.canonical_address(&without_whitespace(&parse_body(body)?.payee));
     let payee = payee.map_err(|error| bad_field("payee", error))?;
-    let settings = caller.desk.reader.read(None, |view| view.settings()).await?;
+    let settings = caller.service.reader.read(None, |view| view.settings()).await?;
     let checked = issuer.check_payee(&payee, &settings.value.unwrap_or_default().pool_address);
     checked.map_err(|error| bad_field("payee", error))?;
-    let referrer = SetReferrer { payee, code: referral_code::make(issuer) };
+    let referrer = SetReferrer { payee, code: referral_code::generate(issuer) };
     let index = caller.change(Change::SetReferrer(referrer)).await?;
-    Ok(not_kept(caller.read_own(Some(index), read).await?))
+    Ok(uncached(caller.read_own(Some(index), read).await?))
 }
 
 /// Lists the account's commissions by day, newest first.
@@ -89,16 +92,16 @@ pub(super) async fn set_referrer(
     security(("account" = []))
 )]
 pub(super) async fn account_commissions(
-    asked: Asked<BackInTime>,
+    params: QueryParams<BackInTime>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.no_link()?;
-    let BackInTime { before, limit } = asked.by;
-    let read = caller.read_own(asked.min_index, move |view, caller| {
+    caller.deny_link()?;
+    let BackInTime { before, limit } = params.params;
+    let read = caller.read_own(params.min_index, move |view, caller| {
         let rows = view.commissions(caller.user, before, limit + 1)?;
         Ok(PageBack::new(rows, limit, |row| row.day, DayCommission::from))
     });
-    Ok(not_kept(read.await?))
+    Ok(uncached(read.await?))
 }
 
 /// Lists the credits of an address that the account owns, with full details, newest first.
@@ -115,13 +118,14 @@ pub(super) async fn account_commissions(
     security(("account" = []))
 )]
 pub(super) async fn account_credits(
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
+    PathParams(address): PathParams<OfMiner>,
+    params: QueryParams<BackInTime>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.no_link()?;
-    let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
-    let read = caller.read_own(asked.min_index, move |view, caller| {
+    caller.deny_link()?;
+    let (miner, BackInTime { before, limit }) =
+        (canonical(&caller.service, &address)?, params.params);
+    let read = caller.read_own(params.min_index, move |view, caller| {
         let mut addresses = addresses_in(&caller.record, view.coin_id());
         let Some(owned) = addresses.find(|each| each.miner == miner && each.is_owned) else {
             return Ok(None);
@@ -132,7 +136,7 @@ pub(super) async fn account_credits(
         Ok(Some(PageBack::new(credits, limit, |row| row.day, row)))
     });
     let not_owned = || format!("the account does not own {address}");
-    Ok(not_kept(read.await?.or_not_found(not_owned)?))
+    Ok(uncached(read.await?.or_not_found(not_owned)?))
 }
 
 pub(super) fn exported(
@@ -147,5 +151,5 @@ pub(super) fn exported(
 }
 
 fn read(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountIncentives, StateError> {
-    Today::read(view, caller.now_ms)?.account(&caller.record)
+    IncentivesReader::read(view, caller.now_ms)?.account(&caller.record)
 }

@@ -10,10 +10,10 @@ use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::Invitation;
 use raftpool_secrets::password;
 
-use super::{Visit, random_id};
+use super::{AccountRequest, random_id};
 use crate::dto::invitation::{AcceptRequest, InvitationLookup, InvitationOffer};
-use crate::parameters::Asked;
-use crate::private::{Given, done, of_body};
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, no_content, parse_body};
 use crate::problem::{self, Problem};
 
 pub(crate) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
@@ -24,15 +24,15 @@ pub(crate) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
 
 /// `POST /admin/v1/invitation`. Read-only, but uses POST to keep the secret out of the URL.
 async fn show(
-    _: Asked,
-    visit: Visit,
-    body: Given<InvitationLookup>,
+    _: QueryParams,
+    request: AccountRequest,
+    body: JsonBody<InvitationLookup>,
 ) -> Result<Json<InvitationOffer>, Problem> {
-    let given = of_body(body)?;
-    let invitation = find(&visit, &given.secret).await?;
-    let is_required = visit
-        .desk
-        .look(|view, _| view.operators_need_second_factor(&view.settings()?.unwrap_or_default()));
+    let input = parse_body(body)?;
+    let invitation = find(&request, &input.secret).await?;
+    let is_required = request
+        .service
+        .lookup(|view, _| view.operators_need_second_factor(&view.settings()?.unwrap_or_default()));
     Ok(Json(InvitationOffer {
         invitation: invitation.into(),
         requires_second_factor: is_required.await?,
@@ -41,23 +41,27 @@ async fn show(
 }
 
 /// `POST /admin/v1/invitation/accept`
-async fn accept(_: Asked, visit: Visit, body: Given<AcceptRequest>) -> Result<Response, Problem> {
-    let (desk, given) = (&visit.desk, of_body(body)?);
-    let Invitation { name, hash, .. } = find(&visit, &given.secret).await?;
-    let user_id = random_id(&*desk.issuer);
-    let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &name, &given.password);
+async fn accept(
+    _: QueryParams,
+    request: AccountRequest,
+    body: JsonBody<AcceptRequest>,
+) -> Result<Response, Problem> {
+    let (service, input) = (&request.service, parse_body(body)?);
+    let Invitation { name, hash, .. } = find(&request, &input.secret).await?;
+    let user_id = random_id(&*service.issuer);
+    let sealed = service.accounts.seal_password(&*service.issuer, user_id, &name, &input.password);
     let command = AcceptInvitation { hash, user_id, sealed_password: sealed.await? };
-    let index = desk.propose(Body::AcceptInvitation(command)).await?;
+    let index = service.propose(Body::AcceptInvitation(command)).await?;
     tracing::info!(account = user_id, index, "operator invitation accepted");
-    Ok(done(index))
+    Ok(no_content(index))
 }
 
-async fn find(visit: &Visit, secret: &str) -> Result<Invitation, Problem> {
-    visit.attempt()?;
+async fn find(request: &AccountRequest, secret: &str) -> Result<Invitation, Problem> {
+    request.count_attempt()?;
     // It may have just been created or revoked through another node.
-    visit.desk.confirm().await?;
+    request.service.linearize().await?;
     let hash = credential_hash(secret);
-    let open = visit.desk.look(|view, now_ms| view.invitations(now_ms));
+    let open = request.service.lookup(|view, now_ms| view.invitations(now_ms));
     let found = open.await?.into_iter().find(|each| each.hash == hash);
     let detail = "this invitation has expired, was revoked or has already been used; ask an owner \
                   for a new one";

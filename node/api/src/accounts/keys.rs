@@ -8,19 +8,19 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{CredentialKind, NewCredential};
 use raftpool_ledger::users::{credential_hash, credential_id};
 
-use super::{ACCOUNT_SECRET_PREFIXES, Caller, Desk, bad_field};
+use super::{ACCOUNT_SECRET_PREFIXES, Caller, UserService, bad_field};
 use crate::dto::account::{AccountKeyMade, MakeAccountLink, MakeAccountToken};
 use crate::naming;
-use crate::parameters::places::{Named, places};
-use crate::parameters::{Asked, text_like};
-use crate::private::{Given, created, done, of_body};
+use crate::parameters::path_params::{PathParams, path_params};
+use crate::parameters::{QueryParams, pattern_schema};
+use crate::private::{JsonBody, created, no_content, parse_body};
 use crate::problem::{self, Problem};
 
-places! {
+path_params! {
     /// A session, token, link or passkey.
-    OfCredential: String as u64 = id_of {
+    OfCredential: String as u64 = parse_id {
         /// ID of the session, token, link or passkey: 16 hex digits.
-        id: text_like("^[0-9A-Fa-f]{16}$", None),
+        id: pattern_schema("^[0-9A-Fa-f]{16}$", None),
     }
 }
 
@@ -34,11 +34,11 @@ places! {
     security(("cookie" = []))
 )]
 pub(super) async fn make_account_token(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<MakeAccountToken>,
+    body: JsonBody<MakeAccountToken>,
 ) -> Result<Response, Problem> {
-    make(&caller, CredentialKind::ApiToken, of_body(body)?).await
+    create(&caller, CredentialKind::ApiToken, parse_body(body)?).await
 }
 
 /// Revokes an API token.
@@ -51,11 +51,11 @@ pub(super) async fn make_account_token(
     security(("cookie" = []))
 )]
 pub(super) async fn revoke_account_token(
-    Named(id): Named<OfCredential>,
-    _: Asked,
+    PathParams(id): PathParams<OfCredential>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    end(&caller, id, &[CredentialKind::ApiToken], "token").await
+    revoke(&caller, id, &[CredentialKind::ApiToken], "token").await
 }
 
 /// Creates a read-only link. Its secret is returned only once, in this response.
@@ -70,17 +70,17 @@ pub(super) async fn revoke_account_token(
     security(("cookie" = []))
 )]
 pub(super) async fn make_account_link(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<MakeAccountLink>,
+    body: JsonBody<MakeAccountLink>,
 ) -> Result<Response, Problem> {
-    let link = of_body(body)?;
+    let link = parse_body(body)?;
     let wanted = MakeAccountToken {
         label: link.label,
         is_read_only: true,
         expires_at_ms: link.expires_at_ms,
     };
-    make(&caller, CredentialKind::ReadLink, wanted).await
+    create(&caller, CredentialKind::ReadLink, wanted).await
 }
 
 /// Revokes a read-only link.
@@ -93,23 +93,23 @@ pub(super) async fn make_account_link(
     security(("cookie" = []))
 )]
 pub(super) async fn revoke_account_link(
-    Named(id): Named<OfCredential>,
-    _: Asked,
+    PathParams(id): PathParams<OfCredential>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    end(&caller, id, &[CredentialKind::ReadLink], "link").await
+    revoke(&caller, id, &[CredentialKind::ReadLink], "link").await
 }
 
 /// Generates a 256-bit secret with a prefix for its kind, and the matching credential for the
 /// ledger.
-pub(super) fn draw(desk: &Desk, kind: CredentialKind) -> (String, NewCredential) {
+pub(super) fn generate(service: &UserService, kind: CredentialKind) -> (String, NewCredential) {
     let [session, token, link] = ACCOUNT_SECRET_PREFIXES;
     let prefix = match kind {
         CredentialKind::ApiToken => token,
         CredentialKind::ReadLink => link,
         _ => session,
     };
-    let text = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(desk.issuer.random()));
+    let text = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(service.issuer.random()));
     let credential = NewCredential {
         kind: kind.into(),
         hash: credential_hash(&text).to_vec(),
@@ -119,42 +119,42 @@ pub(super) fn draw(desk: &Desk, kind: CredentialKind) -> (String, NewCredential)
 }
 
 /// Revokes the credential with this ID if it is of one of `kinds`.
-pub(super) async fn end(
+pub(super) async fn revoke(
     caller: &Caller,
     id: u64,
     kinds: &[CredentialKind],
     what: &str,
 ) -> Result<Response, Problem> {
-    caller.session_only()?;
+    caller.require_session()?;
     let mut known = caller.record.credentials.iter();
     if !known.any(|known| known.id == id && kinds.contains(&known.kind())) {
         return Err(not_found(what, id));
     }
-    Ok(done(caller.change(Change::EndCredential(id)).await?))
+    Ok(no_content(caller.change(Change::EndCredential(id)).await?))
 }
 
 pub(super) fn not_found(what: &str, id: u64) -> Problem {
-    let detail = format!("the account has no {what} {}", text_of(id));
+    let detail = format!("the account has no {what} {}", format_id(id));
     Problem::new(problem::NOT_FOUND, detail)
 }
 
-pub(super) fn text_of(id: u64) -> String {
+pub(super) fn format_id(id: u64) -> String {
     format!("{id:016x}")
 }
 
-async fn make(
+async fn create(
     caller: &Caller,
     kind: CredentialKind,
     wanted: MakeAccountToken,
 ) -> Result<Response, Problem> {
     // The ledger would interpret zero as "never expires".
-    if wanted.expires_at_ms.is_some_and(|end| end <= caller.now_ms) {
+    if wanted.expires_at_ms.is_some_and(|revoke| revoke <= caller.now_ms) {
         let why =
             "must be a future time in milliseconds since the Unix epoch, or null for no expiry";
         return Err(bad_field("expires_at_ms", why));
     }
-    let (secret, credential) = draw(&caller.desk, kind);
-    let id = text_of(credential_id(&credential.hash));
+    let (secret, credential) = generate(&caller.service, kind);
+    let id = format_id(credential_id(&credential.hash));
     let credential = NewCredential {
         label: naming::label(&wanted.label)?,
         expires_at_ms: wanted.expires_at_ms.unwrap_or(0),
@@ -166,7 +166,7 @@ async fn make(
 }
 
 /// Parses a credential ID. The error omits the input, which may be the secret instead of the ID.
-fn id_of(text: String) -> Result<u64, Problem> {
+fn parse_id(text: String) -> Result<u64, Problem> {
     let mut bytes = [0; 8];
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
         let detail = "invalid id: expected 16 hex digits, as listed by /api/v1/account/security";

@@ -15,19 +15,19 @@ use raftpool_secrets::Purpose;
 use raftpool_secrets::passkey::{self, Assertion};
 
 use super::keys::{self, OfCredential};
-use super::proof::wrong;
-use super::{Caller, Desk, Visit, bad_field, factors, short_id};
+use super::proof::login_error;
+use super::{AccountRequest, Caller, UserService, bad_field, factors, short_id};
 use crate::dto::account::{
     NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions, RecoveryCodesMade,
 };
 use crate::naming;
-use crate::parameters::Asked;
-use crate::parameters::places::Named;
-use crate::private::{Given, done, of_body};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::PathParams;
+use crate::private::{JsonBody, no_content, parse_body};
 use crate::problem::{self, Problem};
 
 const CHALLENGE: Purpose = Purpose("passkey challenge");
-const GOOD_FOR_MS: u64 = 300_000;
+const CHALLENGE_LIFETIME_MS: u64 = 300_000;
 const RANDOM_BYTES: usize = 16;
 /// Session binding of a challenge that is created before login.
 const NO_SESSION: &[u8] = &[];
@@ -40,12 +40,12 @@ const NO_SESSION: &[u8] = &[];
     responses((status = 200, description = "A new challenge", body = PasskeyChallenge))
 )]
 pub(super) async fn passkey_challenge(
-    _: Asked,
-    visit: Visit,
+    _: QueryParams,
+    request: AccountRequest,
 ) -> Result<Json<PasskeyChallenge>, Problem> {
     Ok(Json(PasskeyChallenge {
-        challenge: challenge(&visit.desk, NO_SESSION).await?,
-        rp_id: visit.site().id,
+        challenge: challenge(&request.service, NO_SESSION).await?,
+        rp_id: request.site().id,
     }))
 }
 
@@ -58,11 +58,11 @@ pub(super) async fn passkey_challenge(
     security(("cookie" = []))
 )]
 pub(super) async fn passkey_options(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Json<PasskeyOptions>, Problem> {
-    caller.stepped_up()?;
-    let challenge = challenge(&caller.desk, &caller.hash).await?;
+    caller.require_step_up()?;
+    let challenge = challenge(&caller.service, &caller.hash).await?;
     let rp_name = caller.pool_name().await;
     let known = caller.record.passkeys.iter();
     let known = known.map(|known| URL_SAFE_NO_PAD.encode(&known.credential_id));
@@ -89,26 +89,26 @@ pub(super) async fn passkey_options(
     security(("cookie" = []))
 )]
 pub(super) async fn add_passkey(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<NewPasskey>,
+    body: JsonBody<NewPasskey>,
 ) -> Result<Response, Problem> {
-    caller.stepped_up()?;
-    let (site, given) = (caller.site(), of_body(body)?);
-    let label = naming::label(&given.label)?;
-    let made = passkey::register(
+    caller.require_step_up()?;
+    let (site, input) = (caller.site(), parse_body(body)?);
+    let label = naming::label(&input.label)?;
+    let registered = passkey::register(
         &site,
-        &bytes_of("client_data_json", &given.client_data_json)?,
-        &bytes_of("attestation_object", &given.attestation_object)?,
+        &decode_field("client_data_json", &input.client_data_json)?,
+        &decode_field("attestation_object", &input.attestation_object)?,
     );
-    let made = made.map_err(|error| bad_field("passkey", error))?;
-    time_of(&caller.desk, &made.answered.challenge, &caller.hash).await?;
+    let registered = registered.map_err(|error| bad_field("passkey", error))?;
+    verify_challenge(&caller.service, &registered.response.challenge, &caller.hash).await?;
     let change = |recovery_codes| {
         Change::AddPasskey(AddPasskey {
-            credential_id: made.id,
-            public_key: made.public_key,
-            algorithm: made.algorithm,
-            sign_count: made.answered.sign_count,
+            credential_id: registered.id,
+            public_key: registered.public_key,
+            algorithm: registered.algorithm,
+            sign_count: registered.response.sign_count,
             relying_party: site.id,
             label,
             recovery_codes,
@@ -127,70 +127,76 @@ pub(super) async fn add_passkey(
     security(("cookie" = []))
 )]
 pub(super) async fn remove_passkey(
-    Named(id): Named<OfCredential>,
-    _: Asked,
+    PathParams(id): PathParams<OfCredential>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.stepped_up()?;
+    caller.require_step_up()?;
     let mut known = caller.record.passkeys.iter();
     let known = known.find(|known| short_id(&known.credential_id) == id);
     let known = known.ok_or_else(|| keys::not_found("passkey", id))?;
     let change = Change::RemovePasskey(known.credential_id.clone());
-    Ok(done(caller.change(change).await?))
+    Ok(no_content(caller.change(change).await?))
 }
 
 /// Returns the ID of the account that an assertion claims.
-pub(super) fn user_of(given: &PasskeyAssertion) -> Result<u64, Problem> {
-    let handle = bytes_of("user_handle", &given.user_handle)?.try_into();
+pub(super) fn user_of(input: &PasskeyAssertion) -> Result<u64, Problem> {
+    let handle = decode_field("user_handle", &input.user_handle)?.try_into();
     handle.map(u64::from_be_bytes).map_err(|_| unknown())
 }
 
 /// Verifies that one of this account's passkeys has signed a challenge issued by the pool.
 pub(super) async fn check(
-    visit: &Visit,
+    request: &AccountRequest,
     user: &User,
-    given: &PasskeyAssertion,
+    input: &PasskeyAssertion,
 ) -> Result<PasskeyUse, Problem> {
-    let id = bytes_of("id", &given.id)?;
-    let is_for_user = user_of(given)? == user.id;
+    let id = decode_field("id", &input.id)?;
+    let is_for_user = user_of(input)? == user.id;
     let known = user.passkeys.iter().find(|known| known.credential_id == id);
     let known = known.filter(|_| is_for_user).ok_or_else(unknown)?;
     let assertion = Assertion {
-        client_data_json: &bytes_of("client_data_json", &given.client_data_json)?,
-        authenticator_data: &bytes_of("authenticator_data", &given.authenticator_data)?,
-        signature: &bytes_of("signature", &given.signature)?,
+        client_data_json: &decode_field("client_data_json", &input.client_data_json)?,
+        authenticator_data: &decode_field("authenticator_data", &input.authenticator_data)?,
+        signature: &decode_field("signature", &input.signature)?,
     };
-    let answered = passkey::verify(&visit.site(), &known.public_key, assertion);
-    let answered = answered.map_err(|error| wrong(format!("the passkey was rejected: {error}")))?;
+    let verified = passkey::verify(&request.site(), &known.public_key, assertion);
+    let verified =
+        verified.map_err(|error| login_error(format!("the passkey was rejected: {error}")))?;
     Ok(PasskeyUse {
         credential_id: id,
-        sign_count: answered.sign_count,
+        sign_count: verified.sign_count,
         is_user_verified: true,
-        challenged_at_ms: time_of(&visit.desk, &answered.challenge, NO_SESSION).await?,
+        challenged_at_ms: verify_challenge(&request.service, &verified.challenge, NO_SESSION)
+            .await?,
     })
 }
 
 pub(super) fn unknown() -> Problem {
-    wrong("this passkey was removed or belongs to another account")
+    login_error("this passkey was removed or belongs to another account")
 }
 
-async fn challenge(desk: &Desk, session: &[u8]) -> Result<String, Problem> {
-    let time = desk.now_ms().await?.to_be_bytes();
-    let random = &desk.issuer.random()[..RANDOM_BYTES];
-    let hash = desk.keys().hash(CHALLENGE, &[&time, random, session]);
+async fn challenge(service: &UserService, session: &[u8]) -> Result<String, Problem> {
+    let time = service.now_ms().await?.to_be_bytes();
+    let random = &service.issuer.random()[..RANDOM_BYTES];
+    let hash = service.keys().hash(CHALLENGE, &[&time, random, session]);
     Ok(URL_SAFE_NO_PAD.encode([&time, random, &hash].concat()))
 }
 
 /// Verifies that a challenge was issued by the pool for this session and has not expired. Returns
 /// its creation time.
-async fn time_of(desk: &Desk, challenge: &[u8], session: &[u8]) -> Result<u64, Problem> {
-    let now_ms = desk.now_ms().await?;
+async fn verify_challenge(
+    service: &UserService,
+    challenge: &[u8],
+    session: &[u8],
+) -> Result<u64, Problem> {
+    let now_ms = service.now_ms().await?;
     let read = || {
         let (time, rest) = challenge.split_first_chunk::<8>()?;
         let (random, hash) = rest.split_at_checked(RANDOM_BYTES)?;
-        let made_at_ms = u64::from_be_bytes(*time);
-        let is_ours = desk.keys().is_hash(CHALLENGE, &[time, random, session], hash);
-        (is_ours && now_ms.abs_diff(made_at_ms) < GOOD_FOR_MS).then_some(made_at_ms)
+        let created_at_ms = u64::from_be_bytes(*time);
+        let is_ours = service.keys().verify_hash(CHALLENGE, &[time, random, session], hash);
+        (is_ours && now_ms.abs_diff(created_at_ms) < CHALLENGE_LIFETIME_MS).then_some(created_at_ms)
     };
     read().ok_or_else(|| {
         let detail =
@@ -200,7 +206,7 @@ async fn time_of(desk: &Desk, challenge: &[u8], session: &[u8]) -> Result<u64, P
     })
 }
 
-fn bytes_of(field: &str, text: &str) -> Result<Vec<u8>, Problem> {
+fn decode_field(field: &str, text: &str) -> Result<Vec<u8>, Problem> {
     let bytes = URL_SAFE_NO_PAD.decode(text.trim_end_matches('='));
     bytes.map_err(|_| bad_field(field, "must be base64url"))
 }

@@ -8,9 +8,9 @@ use super::Caller;
 use crate::app::App;
 use crate::dto::incentive::{ChoosePayee, SignedPayee};
 use crate::dto::owner::OwnerChallenge;
-use crate::owners::{self, Aim};
-use crate::parameters::Asked;
-use crate::private::{Given, done, not_kept, of_body};
+use crate::owners::{self, ChallengePurpose};
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, no_content, parse_body, uncached};
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -32,16 +32,17 @@ use crate::reading::At;
 )]
 pub(super) async fn payee_challenge(
     State(app): State<App>,
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
     headers: HeaderMap,
-    body: Given<ChoosePayee>,
+    body: JsonBody<ChoosePayee>,
 ) -> Result<Response, Problem> {
-    caller.session_only()?;
-    let payee = of_body(body)?.payee;
+    caller.require_session()?;
+    let payee = parse_body(body)?.payee;
     let signer = signer_for(&caller, &payee).await?;
-    let challenge = owners::text_to_sign(&app, &signer, Aim::Payee(&payee), &headers);
-    Ok(not_kept(challenge.await?))
+    let challenge =
+        owners::create_challenge(&app, &signer, ChallengePurpose::Payee(&payee), &headers);
+    Ok(uncached(challenge.await?))
 }
 
 /// Confirms a new commission address with a signature of the previous one's wallet.
@@ -57,17 +58,18 @@ pub(super) async fn payee_challenge(
 )]
 pub(super) async fn sign_payee(
     State(app): State<App>,
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<SignedPayee>,
+    body: JsonBody<SignedPayee>,
 ) -> Result<Response, Problem> {
-    caller.session_only()?;
-    let given = of_body(body)?;
-    let signer = signer_for(&caller, &given.payee).await?;
-    let aim = Aim::Payee(&given.payee);
-    let signed = owners::check_signed(&app, &signer, aim, &given.text, &given.signature).await?;
-    let index = owners::sign_payee(&app, &signer, caller.user, given.payee, signed).await?;
-    Ok(done(index))
+    caller.require_session()?;
+    let input = parse_body(body)?;
+    let signer = signer_for(&caller, &input.payee).await?;
+    let purpose = ChallengePurpose::Payee(&input.payee);
+    let signed =
+        owners::check_signed(&app, &signer, purpose, &input.text, &input.signature).await?;
+    let index = owners::sign_payee(&app, &signer, caller.user, input.payee, signed).await?;
+    Ok(no_content(index))
 }
 
 /// Returns the address, in the request's coin, whose wallet must sign for a payee.

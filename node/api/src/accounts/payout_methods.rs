@@ -22,13 +22,13 @@ use crate::dto::sale::{
     StartOnboarding,
 };
 use crate::gateways::OnboardingError;
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner};
+use crate::input::trimmed;
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, PathParams};
 use crate::paths::for_coin;
-use crate::private::{Given, done, not_kept, of_body};
+use crate::private::{JsonBody, no_content, parse_body, uncached};
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::trimmed;
 
 const TICKET: Purpose = Purpose("stripe onboarding");
 /// PayPal's limit on the length of a receiver.
@@ -48,15 +48,18 @@ const RETURN_PAGE: &str = "/account/payouts";
     )),
     security(("cookie" = []))
 )]
-pub(super) async fn payout_methods(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    caller.session_only()?;
-    let read = caller.read_own(asked.min_index, |view, caller| {
+pub(super) async fn payout_methods(
+    params: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.require_session()?;
+    let read = caller.read_own(params.min_index, |view, caller| {
         Ok(PayoutMethods {
             terms: GatewayTerms::read(view, caller.now_ms)?,
             items: methods(view, caller)?,
         })
     });
-    Ok(not_kept(read.await?))
+    Ok(uncached(read.await?))
 }
 
 /// Has an owned address paid through PayPal or Stripe.
@@ -74,27 +77,27 @@ pub(super) async fn payout_methods(asked: Asked, caller: Caller) -> Result<Respo
     security(("cookie" = []))
 )]
 pub(super) async fn choose_payout_method(
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
-    body: Given<ChoosePayoutMethod>,
+    body: JsonBody<ChoosePayoutMethod>,
 ) -> Result<Response, Problem> {
-    caller.stepped_up()?;
-    let (desk, given) = (&caller.desk, of_body(body)?);
-    let provider = given.provider.known("provider")?;
+    caller.require_step_up()?;
+    let (service, input) = (&caller.service, parse_body(body)?);
+    let provider = input.provider.known("provider")?;
     let miner = eligible(&caller, &address, provider).await?;
     let account = match provider {
-        Provider::Stripe => onboarded(&caller, &given.ticket.unwrap_or_default()).await?,
-        _ => email(&given.email.unwrap_or_default())?,
+        Provider::Stripe => onboarded(&caller, &input.ticket.unwrap_or_default()).await?,
+        _ => email(&input.email.unwrap_or_default())?,
     };
     let destination = SetDestination {
         miner,
         provider: provider.into(),
-        sealed: desk.seal(Purpose::DESTINATION, caller.user, account.as_bytes()),
-        destination_id: random_id(&*desk.issuer),
+        sealed: service.seal(Purpose::DESTINATION, caller.user, account.as_bytes()),
+        destination_id: random_id(&*service.issuer),
     };
     let index = caller.change(Change::SetDestination(destination)).await?;
-    Ok(done(index))
+    Ok(no_content(index))
 }
 
 /// Has an address paid on chain again, with immediate effect.
@@ -107,13 +110,13 @@ pub(super) async fn choose_payout_method(
     security(("cookie" = []))
 )]
 pub(super) async fn remove_payout_method(
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.session_only()?;
-    let miner = canonical(&caller.desk, &address)?;
-    Ok(done(caller.change(Change::RemoveDestination(miner)).await?))
+    caller.require_session()?;
+    let miner = canonical(&caller.service, &address)?;
+    Ok(no_content(caller.change(Change::RemoveDestination(miner)).await?))
 }
 
 /// Starts or continues onboarding at Stripe.
@@ -132,18 +135,18 @@ pub(super) async fn remove_payout_method(
 )]
 pub(super) async fn start_stripe_onboarding(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     caller: Caller,
-    body: Given<StartOnboarding>,
+    body: JsonBody<StartOnboarding>,
 ) -> Result<Response, Problem> {
-    caller.stepped_up()?;
+    caller.require_step_up()?;
     // Each request can create an account at Stripe.
-    caller.attempt()?;
-    let (desk, given) = (&caller.desk, of_body(body)?);
+    caller.count_attempt()?;
+    let (service, input) = (&caller.service, parse_body(body)?);
     eligible(&caller, &address, Provider::Stripe).await?;
-    let country = country(&given.country.unwrap_or_default())?;
-    let account = given.ticket.map(|ticket| account_of(&caller, &ticket));
+    let country = country(&input.country.unwrap_or_default())?;
+    let account = input.ticket.map(|ticket| account_of(&caller, &ticket));
     let account = account.transpose()?;
     let page = match app.coin_id.is_default() {
         true => RETURN_PAGE.to_owned(),
@@ -152,20 +155,20 @@ pub(super) async fn start_stripe_onboarding(
     // The session and the ticket are tied to the browser's current origin.
     let return_url = format!("{}{page}", caller.site().origin);
     let link_to = |account: &str, url| OnboardingLink {
-        ticket: hex::encode(desk.seal(TICKET, caller.user, account.as_bytes())),
+        ticket: hex::encode(service.seal(TICKET, caller.user, account.as_bytes())),
         url,
     };
     if let Some(account) = &account
         && is_form_closed(&caller, account).await?
     {
         let link = link_to(account, return_url);
-        return Ok(not_kept(caller.read(None, move |_| Ok(link)).await?));
+        return Ok(uncached(caller.read(None, move |_| Ok(link)).await?));
     }
-    let gateways = &desk.accounts.parts.gateways;
+    let gateways = &service.accounts.deps.gateways;
     let onboarding = gateways.stripe_onboarding(account.as_deref(), &country, &return_url);
     let onboarding = onboarding.await.map_err(onboarding_problem)?;
     let link = link_to(&onboarding.account, onboarding.url);
-    Ok(not_kept(caller.read(None, move |_| Ok(link)).await?))
+    Ok(uncached(caller.read(None, move |_| Ok(link)).await?))
 }
 
 /// Returns the payout method of each address that the caller owns in the view's coin.
@@ -173,7 +176,7 @@ pub(super) fn methods(
     view: &LedgerView<'_>,
     caller: &Caller,
 ) -> Result<Vec<PayoutMethod>, StateError> {
-    let (currency, accounts) = (view.gateway_settings()?.currency, &caller.desk.accounts);
+    let (currency, accounts) = (view.gateway_settings()?.currency, &caller.service.accounts);
     let mut methods = Vec::new();
     for owned in addresses_in(&caller.record, view.coin_id()).filter(|it| it.is_owned) {
         let destination = owned.destination.as_ref();
@@ -185,7 +188,7 @@ pub(super) fn methods(
             effective_at_ms: destination.and_then(|it| pending_until_ms(it.pending, caller.now_ms)),
             awaits_signature: destination.is_some_and(awaits_signature),
             quote: quote.ok().map(|quote| SaleQuote::new(quote, &currency)),
-            obstacle: quote.err().map(|obstacle| obstacle.name().to_owned()),
+            obstacle: quote.err().map(|reason| reason.name().to_owned()),
         });
     }
     Ok(methods)
@@ -194,7 +197,7 @@ pub(super) fn methods(
 impl Accounts {
     /// Decrypts a user's destination, if this node has its key.
     pub(crate) fn open_destination(&self, user: u64, destination: &Destination) -> Option<String> {
-        let (keys, user) = (&self.parts.keys, user.to_be_bytes());
+        let (keys, user) = (&self.deps.keys, user.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &destination.sealed);
         String::from_utf8(plain.ok()?).ok()
     }
@@ -203,12 +206,12 @@ impl Accounts {
 /// Returns the canonical address if the caller owns it and the provider is offered. The ledger
 /// checks both again; this check keeps invalid requests from reaching the provider.
 async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<String, Problem> {
-    let miner = canonical(&caller.desk, typed)?;
+    let miner = canonical(&caller.service, typed)?;
     if !addresses_in(&caller.record, caller.coin).any(|it| it.is_owned && it.miner == miner) {
         let detail = format!("the account does not own {miner}");
         return Err(Problem::new(problem::NOT_FOUND, detail));
     }
-    let terms = caller.desk.look(|view, _| view.gateway_settings()).await?;
+    let terms = caller.service.lookup(|view, _| view.gateway_settings()).await?;
     if !terms.providers.contains(&i32::from(provider)) {
         let why = format!("this pool does not offer {}", provider_title(provider));
         return Err(bad_field("provider", why));
@@ -218,9 +221,9 @@ async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<St
 
 /// Returns a ticket's Stripe account if it can receive transfers.
 async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
-    caller.attempt()?;
+    caller.count_attempt()?;
     let account = account_of(caller, ticket)?;
-    let gateways = &caller.desk.accounts.parts.gateways;
+    let gateways = &caller.service.accounts.deps.gateways;
     let is_ready = gateways.is_stripe_account_ready(&account).await;
     if !is_ready.map_err(unavailable)? {
         let detail = "the Stripe account cannot receive transfers yet; complete Stripe's form, or \
@@ -232,18 +235,18 @@ async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
 
 /// Returns whether a Stripe account is one of the caller's destinations, or is ready to become one.
 async fn is_form_closed(caller: &Caller, account: &str) -> Result<bool, Problem> {
-    let accounts = &caller.desk.accounts;
+    let accounts = &caller.service.accounts;
     let stored = caller.record.addresses.iter().flat_map(|it| &it.destination);
     let mut chosen = stored.filter_map(|it| accounts.open_destination(caller.user, it));
     if chosen.any(|it| it == account) {
         return Ok(true);
     }
-    let is_ready = accounts.parts.gateways.is_stripe_account_ready(account);
+    let is_ready = accounts.deps.gateways.is_stripe_account_ready(account);
     is_ready.await.map_err(unavailable)
 }
 
 fn account_of(caller: &Caller, ticket: &str) -> Result<String, Problem> {
-    let (keys, user) = (caller.desk.keys(), caller.user.to_be_bytes());
+    let (keys, user) = (caller.service.keys(), caller.user.to_be_bytes());
     let sealed = hex::decode(ticket).ok();
     let plain = sealed.and_then(|sealed| keys.open(TICKET, &user, &sealed).ok());
     let account = plain.and_then(|plain| String::from_utf8(plain).ok());

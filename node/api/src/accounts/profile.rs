@@ -13,11 +13,11 @@ use raftpool_ledger::users::{addresses_in, by_user, is_open};
 use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_secrets::{Purpose, password};
 
-use super::keys::text_of;
+use super::keys::format_id;
 use super::sessions::{NewSession, logged_out};
 use super::{
-    Caller, Entrance, Visit, addresses, incentives, name_of, random_id, reset, sales, securing,
-    short_id,
+    AccountRequest, Caller, ListenerKind, addresses, canonical_name, incentives, random_id, reset,
+    sales, securing, short_id,
 };
 use crate::dto::account::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
@@ -26,11 +26,11 @@ use crate::dto::account::{
 };
 use crate::dto::recovery::RecoveryKind;
 use crate::number::time_ms;
-use crate::parameters::Asked;
-use crate::private::{Given, created, not_kept, of_body};
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, created, parse_body, uncached};
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::{groups, notices};
+use crate::{groups, notifications};
 
 /// Reports whether accounts are available and whether the caller is logged in.
 #[utoipa::path(
@@ -40,10 +40,10 @@ use crate::{groups, notices};
     responses((status = 200, description = "Even if accounts are disabled", body = AccountService))
 )]
 pub(super) async fn account_service(
-    _: Asked,
-    visit: Result<Visit, Problem>,
+    _: QueryParams,
+    request: Result<AccountRequest, Problem>,
 ) -> Result<Json<AccountService>, Problem> {
-    let state = match &visit {
+    let state = match &request {
         Ok(_) => AccountServiceState::On,
         Err(why) if why.is(problem::ACCOUNTS_OFF) => AccountServiceState::Off,
         Err(why) if why.is(problem::NOT_FINALIZED) => AccountServiceState::NotFinalized,
@@ -60,22 +60,22 @@ pub(super) async fn account_service(
         is_logged_in: false,
         is_panel: false,
     };
-    let Ok(visit) = visit else {
+    let Ok(request) = request else {
         return Ok(Json(service));
     };
-    service.is_logged_in = Caller::find(&visit).await?.is_some();
-    service.is_panel = visit.desk.entrance != Entrance::Public;
+    service.is_logged_in = Caller::find(&request).await?.is_some();
+    service.is_panel = request.service.listener != ListenerKind::Public;
     if !service.is_panel {
-        let settings = visit
-            .desk
-            .look(|view, _| view.in_coin(CoinId::DEFAULT, |view| view.settings()))
+        let settings = request
+            .service
+            .lookup(|view, _| view.in_coin(CoinId::DEFAULT, |view| view.settings()))
             .await?;
         service.is_registration_open =
             settings.is_some_and(|settings| settings.registration() != Registration::Closed);
-        service.can_reset_by_mail = reset::can_mail(&visit.desk);
-        let courier = visit.desk.accounts.courier();
-        service.has_mail_alerts = courier.ways().contains(&notices::Way::Mail);
-        service.has_telegram_alerts = courier.telegram_bot().is_some();
+        service.can_reset_by_mail = reset::can_mail(&request.service);
+        let sender = request.service.accounts.sender();
+        service.has_mail_alerts = sender.transports().contains(&notifications::Way::Mail);
+        service.has_telegram_alerts = sender.telegram_bot().is_some();
     }
     Ok(Json(service))
 }
@@ -91,38 +91,41 @@ pub(super) async fn account_service(
     responses((status = 201, description = "The account was created", body = LoggedIn))
 )]
 pub(super) async fn register_account(
-    _: Asked,
-    visit: Visit,
-    body: Given<RegisterAccount>,
+    _: QueryParams,
+    request: AccountRequest,
+    body: JsonBody<RegisterAccount>,
 ) -> Result<Response, Problem> {
-    visit.attempt()?;
-    let (desk, given) = (&visit.desk, of_body(body)?);
-    let name = name_of(&given.name)?;
-    desk.confirm().await?;
-    let miner = match given.address.filter(|typed| !typed.trim().is_empty()) {
-        Some(typed) => Some(addresses::canonical(desk, &typed)?),
+    request.count_attempt()?;
+    let (service, input) = (&request.service, parse_body(body)?);
+    let name = canonical_name(&input.name)?;
+    service.linearize().await?;
+    let miner = match input.address.filter(|typed| !typed.trim().is_empty()) {
+        Some(typed) => Some(addresses::canonical(service, &typed)?),
         None => None,
     };
-    let user_id = random_id(&*desk.issuer);
-    let session = NewSession::make(&visit, user_id).await?;
+    let user_id = random_id(&*service.issuer);
+    let session = NewSession::new(&request, user_id).await?;
     let mut command = RegisterUser {
         user_id,
         name: name.clone(),
-        sealed_password: desk.seal(Purpose::PASSWORD, user_id, &password::decoy()),
-        network_hash: desk.network_hash(visit.ip),
+        sealed_password: service.seal(Purpose::PASSWORD, user_id, &password::decoy()),
+        network_hash: service.network_hash(request.ip),
         // The browser sends the time zone automatically, so an unknown one is not an error.
-        time_zone: given.time_zone.and_then(|name| notices::known_zone(&name)).unwrap_or_default(),
+        time_zone: input
+            .time_zone
+            .and_then(|name| notifications::canonical_zone(&name))
+            .unwrap_or_default(),
         session: Some(session.credential.clone()),
     };
     // Avoid hashing the password if the command would be rejected anyway.
-    if let Some(rejection) = desk.refusal_of(Body::RegisterUser(command.clone())).await? {
-        return Err(desk.refused(&rejection));
+    if let Some(rejection) = service.dry_run(Body::RegisterUser(command.clone())).await? {
+        return Err(service.to_problem(&rejection));
     }
-    let sealed = desk.accounts.seal_password(&*desk.issuer, user_id, &name, &given.password);
+    let sealed = service.accounts.seal_password(&*service.issuer, user_id, &name, &input.password);
     command.sealed_password = sealed.await?;
-    let mut index = desk.propose(Body::RegisterUser(command)).await?;
+    let mut index = service.propose(Body::RegisterUser(command)).await?;
     tracing::info!(account = user_id, index, "account registered");
-    let user = desk.look(move |view, _| view.user(user_id)).await?;
+    let user = service.lookup(move |view, _| view.user(user_id)).await?;
     if user.is_some_and(|user| user.state() == UserState::Pending) {
         let waiting = LoggedIn { index, name, expires_at_ms: None };
         return Ok(created(index, &waiting));
@@ -130,10 +133,10 @@ pub(super) async fn register_account(
     if let Some(miner) = miner {
         // Registration succeeds even if this fails, for example because the address has no shares
         // yet.
-        let following = by_user(&session.credential.hash, addresses::following(miner));
-        index = desk.propose(following).await.unwrap_or(index);
+        let following = by_user(&session.credential.hash, addresses::follow_change(miner));
+        index = service.propose(following).await.unwrap_or(index);
     }
-    Ok(session.opened(&visit, index, name))
+    Ok(session.login_response(&request, index, name))
 }
 
 /// Returns the account that the session, token or link belongs to.
@@ -148,9 +151,9 @@ pub(super) async fn register_account(
     )),
     security(("account" = []))
 )]
-pub(super) async fn account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    let read = caller.read_own(asked.min_index, overview);
-    Ok(not_kept(read.await?))
+pub(super) async fn account(params: QueryParams, caller: Caller) -> Result<Response, Problem> {
+    let read = caller.read_own(params.min_index, overview);
+    Ok(uncached(read.await?))
 }
 
 /// Lists the account's 2FA methods, sessions, API tokens and read-only links.
@@ -165,10 +168,13 @@ pub(super) async fn account(asked: Asked, caller: Caller) -> Result<Response, Pr
     )),
     security(("cookie" = []))
 )]
-pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    caller.session_only()?;
-    let read = caller.read_own(asked.min_index, security);
-    Ok(not_kept(read.await?))
+pub(super) async fn account_security(
+    params: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.require_session()?;
+    let read = caller.read_own(params.min_index, security);
+    Ok(uncached(read.await?))
 }
 
 /// Exports the data that the pool stores about the account, as a file.
@@ -185,12 +191,15 @@ pub(super) async fn account_security(asked: Asked, caller: Caller) -> Result<Res
     )),
     security(("cookie" = []))
 )]
-pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Response, Problem> {
-    caller.stepped_up()?;
-    let read = caller.read_own(asked.min_index, |view, caller| {
+pub(super) async fn export_account(
+    params: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.require_step_up()?;
+    let read = caller.read_own(params.min_index, |view, caller| {
         view.in_coin(CoinId::DEFAULT, |view| exported(view, caller))
     });
-    let mut response = not_kept(read.await?);
+    let mut response = uncached(read.await?);
     let file = HeaderValue::from_static("attachment; filename=\"raftpool-account.json\"");
     response.headers_mut().insert(header::CONTENT_DISPOSITION, file);
     Ok(response)
@@ -206,7 +215,7 @@ pub(super) async fn export_account(asked: Asked, caller: Caller) -> Result<Respo
     responses((status = 204, description = "The account was deleted")),
     security(("cookie" = []))
 )]
-pub(super) async fn delete_account(_: Asked, caller: Caller) -> Result<Response, Problem> {
+pub(super) async fn delete_account(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
     let index = caller.change(Change::DeleteUser(true)).await?;
     tracing::info!(account = caller.user, index, "account deleted");
     Ok(logged_out(&caller, index))
@@ -240,7 +249,7 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
         account: overview(view, caller)?,
         security,
         groups: groups::exported(view, &caller.record)?,
-        notices: notices::exported(view, &caller.record)?,
+        notices: notifications::export(view, &caller.record)?,
         incentives: incentives::exported(view, caller)?,
         gateways: sales::exported(view, caller)?,
         other_coins,
@@ -283,7 +292,7 @@ fn security(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountSecurity, S
     };
     let sessions = open(CredentialKind::Session).chain(open(CredentialKind::PanelSession));
     let passkeys = user.passkeys.iter().map(|passkey| AccountPasskey {
-        id: text_of(short_id(&passkey.credential_id)),
+        id: format_id(short_id(&passkey.credential_id)),
         label: passkey.label.clone(),
         created_at_ms: passkey.made_at_ms,
     });
@@ -300,9 +309,9 @@ fn security(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountSecurity, S
 }
 
 fn session(caller: &Caller, known: &Credential) -> AccountSession {
-    let (keys, user) = (caller.desk.keys(), caller.user.to_be_bytes());
+    let (keys, user) = (caller.service.keys(), caller.user.to_be_bytes());
     AccountSession {
-        id: text_of(known.id),
+        id: format_id(known.id),
         is_current: known.id == caller.credential.id,
         is_panel: known.kind() == CredentialKind::PanelSession,
         // A session can be listed and ended even if its key was removed from the key file.
@@ -317,7 +326,7 @@ fn session(caller: &Caller, known: &Credential) -> AccountSession {
 
 fn key(known: &Credential) -> AccountKey {
     AccountKey {
-        id: text_of(known.id),
+        id: format_id(known.id),
         label: known.label.clone(),
         is_read_only: known.is_read_only,
         created_at_ms: known.made_at_ms,

@@ -14,36 +14,36 @@ use raftpool_ledger::{Rejection, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
 use super::hashing::Hashing;
-use super::{Desk, Visit, bad_field, passkeys};
+use super::{AccountRequest, UserService, bad_field, passkeys};
 use crate::dto::account::{Factors, PasskeyAssertion};
 use crate::problem::{self, Problem};
 
 /// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
 /// if the account exists.
-const WRONG_ANSWER_TIME: Duration = Duration::from_millis(400);
+const FAILURE_DELAY: Duration = Duration::from_millis(400);
 
 /// Verifies factors against an account. `user` is `None` if the name has no account.
 pub(super) async fn check(
-    visit: &Visit,
+    request: &AccountRequest,
     lane: &Hashing,
     user: Option<User>,
     factors: Factors,
     source_id: u64,
 ) -> Result<(User, Proof), Problem> {
-    let source = visit.desk.source(source_id).await?;
+    let source = request.service.source(source_id).await?;
     let has_password = factors.passkey.is_none();
     let user = match (has_password, factors.password) {
         (false, _) => user.ok_or_else(passkeys::unknown)?,
-        (true, Some(typed)) => check_password(visit, lane, user, typed, source).await?,
+        (true, Some(typed)) => check_password(request, lane, user, typed, source).await?,
         (true, None) => return Err(bad_field("password", "required unless a passkey is used")),
     };
-    let proof = second_factor(visit, &user, factors.code, factors.passkey, source).await?;
+    let proof = second_factor(request, &user, factors.code, factors.passkey, source).await?;
     Ok((user, Proof { has_password, ..proof }))
 }
 
 /// Verifies a passkey or code. Fails if the account requires one and none is given.
 pub(super) async fn second_factor(
-    visit: &Visit,
+    request: &AccountRequest,
     user: &User,
     code: Option<String>,
     passkey: Option<PasskeyAssertion>,
@@ -51,47 +51,47 @@ pub(super) async fn second_factor(
 ) -> Result<Proof, Problem> {
     let mut proof = Proof { secrets_version: user.secrets_version, source, ..Proof::default() };
     if let Some(assertion) = passkey {
-        proof.passkey = Some(passkeys::check(visit, user, &assertion).await?);
+        proof.passkey = Some(passkeys::check(request, user, &assertion).await?);
     } else if has_second_factor(user) {
         let code = code.filter(|code| !code.trim().is_empty());
         let code = code.ok_or_else(|| second_factor_required(user))?;
-        match recovery::hash_of(&user.id.to_be_bytes(), &code).map(Vec::from) {
+        match recovery::hash_input(&user.id.to_be_bytes(), &code).map(Vec::from) {
             Some(hash) if user.recovery_code_hashes.contains(&hash) => {
                 proof.recovery_code_hash = hash
             }
             None if !user.sealed_totp.is_empty() => {
-                proof.totp_step = check_totp(visit, user, &code, source).await?
+                proof.totp_step = check_totp(request, user, &code, source).await?
             }
-            _ => return Err(wrong("the recovery code is wrong or has already been used")),
+            _ => return Err(login_error("the recovery code is wrong or has already been used")),
         }
     }
     Ok(proof)
 }
 
-pub(super) fn wrong(detail: impl Into<String>) -> Problem {
+pub(super) fn login_error(detail: impl Into<String>) -> Problem {
     Problem::new(problem::LOGIN_WRONG, detail)
 }
 
 /// Verifies a password and returns the account as read after hashing.
 async fn check_password(
-    visit: &Visit,
+    request: &AccountRequest,
     lane: &Hashing,
     user: Option<User>,
     typed: String,
     source: Option<GuessSource>,
 ) -> Result<User, Problem> {
-    let desk = &visit.desk;
+    let service = &request.service;
     let stored = match &user {
-        Some(user) => desk.open(Purpose::PASSWORD, user.id, &user.sealed_password)?,
+        Some(user) => service.open(Purpose::PASSWORD, user.id, &user.sealed_password)?,
         None => password::decoy(),
     };
     let is_right = lane.run(move |hasher| hasher.matches(&typed, &stored));
     let is_right = is_right.await?;
-    let answer_time = tokio::time::sleep(WRONG_ANSWER_TIME);
+    let delay = tokio::time::sleep(FAILURE_DELAY);
     match user {
         Some(checked) if is_right => {
             // Guesses that were queued earlier may have locked the password in the meantime.
-            let present = desk.look(move |view, now_ms| {
+            let present = service.lookup(move |view, now_ms| {
                 Ok(view.user(checked.id)?.filter(|user| {
                     user.sealed_password == checked.sealed_password
                         && password_locked_until_ms(user, source, now_ms).is_none()
@@ -101,11 +101,11 @@ async fn check_password(
                 return Ok(user);
             }
         }
-        Some(user) => drop(note_failure(desk, user.id, false, source).await?),
+        Some(user) => drop(record_failure(service, user.id, false, source).await?),
         None => {}
     }
-    answer_time.await;
-    Err(wrong(
+    delay.await;
+    Err(login_error(
         "wrong username or password; after many failed attempts, even the correct password is \
          blocked for up to 15 minutes",
     ))
@@ -113,38 +113,38 @@ async fn check_password(
 
 /// Verifies a TOTP code and returns its time step.
 async fn check_totp(
-    visit: &Visit,
+    request: &AccountRequest,
     user: &User,
     typed: &str,
     source: Option<GuessSource>,
 ) -> Result<u64, Problem> {
-    let desk = &visit.desk;
-    if let Some(until_ms) = code_locked_until_ms(user, source, desk.now_ms().await?) {
-        return Err(desk.refused(&Rejection::User(UserRejection::Locked { until_ms })));
+    let service = &request.service;
+    if let Some(until_ms) = code_locked_until_ms(user, source, service.now_ms().await?) {
+        return Err(service.to_problem(&Rejection::User(UserRejection::Locked { until_ms })));
     }
-    let secret = desk.open(Purpose::TOTP, user.id, &user.sealed_totp)?;
+    let secret = service.open(Purpose::TOTP, user.id, &user.sealed_totp)?;
     // Use the node's clock, because one fast clock may have moved the ledger's time ahead of every
     // phone.
-    match totp::step_of(&secret, typed, desk.clock.now_ms()) {
+    match totp::matching_step(&secret, typed, service.clock.now_ms()) {
         Some(step) if step > user.totp_step => Ok(step),
-        Some(_) => Err(wrong("this code has already been used; wait for the next one")),
-        None => Err(match note_failure(desk, user.id, true, source).await? {
-            Some(rejection) => desk.refused(&rejection),
-            None => wrong("wrong code; check the clock of the device that generates it"),
+        Some(_) => Err(login_error("this code has already been used; wait for the next one")),
+        None => Err(match record_failure(service, user.id, true, source).await? {
+            Some(rejection) => service.to_problem(&rejection),
+            None => login_error("wrong code; check the clock of the device that generates it"),
         }),
     }
 }
 
 /// Records a failed guess in a separate task, so that it counts even if the client disconnects.
-async fn note_failure(
-    desk: &Desk,
+async fn record_failure(
+    service: &UserService,
     user_id: u64,
     is_code: bool,
     source: Option<GuessSource>,
 ) -> Result<Option<Rejection>, Problem> {
     let body = Body::NoteFailedLogIn(NoteFailedLogIn { source, user_id, is_code });
-    let desk = desk.clone();
-    let noted = tokio::spawn(async move { desk.submit(body).await }).await;
+    let service = service.clone();
+    let noted = tokio::spawn(async move { service.submit(body).await }).await;
     let stopping = |_| Problem::new(problem::BUSY, "this node is shutting down; try another node");
     Ok(noted.map_err(stopping)??.err())
 }

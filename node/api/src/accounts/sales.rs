@@ -10,10 +10,10 @@ use super::addresses::canonical;
 use super::{Caller, payout_methods};
 use crate::dto::PageBack;
 use crate::dto::sale::{ExportedSales, SaleReceipt};
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner, OfSale};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, OfSale, PathParams};
 use crate::parameters::shared::BackInTime;
-use crate::private::not_kept;
+use crate::private::uncached;
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -34,17 +34,20 @@ const SALES_READ_MAX: usize = 1_000;
     security(("account" = []))
 )]
 pub(super) async fn account_sales(
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
+    PathParams(address): PathParams<OfMiner>,
+    params: QueryParams<BackInTime>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.no_link()?;
-    let (miner, BackInTime { before, limit }) = (canonical(&caller.desk, &address)?, asked.by);
-    let read = caller.read_own(asked.min_index, move |view, caller| {
+    caller.deny_link()?;
+    let (miner, BackInTime { before, limit }) =
+        (canonical(&caller.service, &address)?, params.params);
+    let read = caller.read_own(params.min_index, move |view, caller| {
         let sales = |before, limit| view.miner_sales(&miner, before, limit);
-        PageBack::some(before, limit, SALES_READ_MAX, sales, |sale| Ok(own(caller, sale)))
+        PageBack::filtered(before, limit, SALES_READ_MAX, sales, |sale| {
+            Ok(own_receipt(caller, sale))
+        })
     });
-    Ok(not_kept(read.await?))
+    Ok(uncached(read.await?))
 }
 
 /// Returns the receipt for one of the account's sales.
@@ -61,16 +64,16 @@ pub(super) async fn account_sales(
     security(("account" = []))
 )]
 pub(super) async fn account_sale(
-    Named(id): Named<OfSale>,
-    asked: Asked,
+    PathParams(id): PathParams<OfSale>,
+    params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    caller.no_link()?;
-    let read = caller.read_own(asked.min_index, move |view, caller| {
-        Ok(view.sale(id)?.and_then(|sale| own(caller, sale)))
+    caller.deny_link()?;
+    let read = caller.read_own(params.min_index, move |view, caller| {
+        Ok(view.sale(id)?.and_then(|sale| own_receipt(caller, sale)))
     });
     let unknown = || format!("the account has no sale {id}");
-    Ok(not_kept(read.await?.or_not_found(unknown)?))
+    Ok(uncached(read.await?.or_not_found(unknown)?))
 }
 
 pub(super) fn exported(
@@ -80,11 +83,11 @@ pub(super) fn exported(
     let mut sales = Vec::new();
     for address in addresses_in(&caller.record, view.coin_id()) {
         let all = view.miner_sales(&address.miner, None, SALES_READ_MAX)?;
-        sales.extend(all.into_iter().filter_map(|sale| own(caller, sale)));
+        sales.extend(all.into_iter().filter_map(|sale| own_receipt(caller, sale)));
     }
     Ok(ExportedSales { methods: payout_methods::methods(view, caller)?, sales })
 }
 
-fn own(caller: &Caller, sale: Sale) -> Option<SaleReceipt> {
+fn own_receipt(caller: &Caller, sale: Sale) -> Option<SaleReceipt> {
     (sale.user_id == caller.user).then(|| sale.into())
 }

@@ -5,18 +5,18 @@ use std::time::{Duration, Instant};
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Resealed;
-use raftpool_ledger::notices::all_contacts;
+use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_secrets::{Keyring, Purpose, key_id_of};
 
 use super::Accounts;
 use crate::issuer::TokenIssuer;
-use crate::notices::{Receiver, Way, fingerprints};
+use crate::notifications::{Recipient, Way, fingerprints};
 
 /// Number of values to try to decrypt when checking a key.
 const TRIALS: usize = 8;
 /// Number of accounts per read.
-const USERS_AT_ONCE: usize = 256;
+const USERS_PER_READ: usize = 256;
 /// How long a failed check is cached.
 const RECHECK_AFTER: Duration = Duration::from_secs(10);
 
@@ -25,17 +25,17 @@ const RECHECK_AFTER: Duration = Duration::from_secs(10);
 pub(super) struct KeyCheck(Mutex<Option<(bool, Instant)>>);
 
 /// A sealed value of an account. For a contact, it includes the transport.
-struct Value {
+struct SealedValue {
     purpose: Purpose,
     sealed: Vec<u8>,
-    way: Option<Way>,
+    transport: Option<Way>,
 }
 
 /// Returns whether a key decrypts at least half of a sample of the values sealed under its ID in
 /// the first `users_max` accounts, or `None` if there are no such values.
 ///
 /// The ID alone is not enough, because a mistyped key has the same ID as the correct one.
-pub fn is_key_right(
+pub fn is_key_correct(
     view: &LedgerView<'_>,
     keys: &Keyring,
     id: u32,
@@ -45,7 +45,7 @@ pub fn is_key_right(
     let wanted = count.map_or(0, |count| TRIALS.min(count as usize));
     let (mut tried, mut opened, mut read, mut after) = (0, 0, 0, None);
     while tried < wanted && read < users_max {
-        let users = view.users("", after.as_deref(), USERS_AT_ONCE.min(users_max))?;
+        let users = view.users("", after.as_deref(), USERS_PER_READ.min(users_max))?;
         let Some(last) = users.last() else { break };
         (after, read) = (Some(last.name.clone()), read + users.len());
         for user in &users {
@@ -68,15 +68,15 @@ impl Accounts {
     /// mistyped key.
     pub(crate) fn may_seal(&self, view: &LedgerView<'_>) -> Result<bool, StateError> {
         let mut last = self.key_check.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((is_right, at)) = *last
-            && (is_right || at.elapsed() < RECHECK_AFTER)
+        if let Some((is_correct, at)) = *last
+            && (is_correct || at.elapsed() < RECHECK_AFTER)
         {
-            return Ok(is_right);
+            return Ok(is_correct);
         }
-        let keys = &self.parts.keys;
-        let is_right = is_key_right(view, keys, keys.sealing_id(), usize::MAX)?;
-        *last = is_right.map(|is_right| (is_right, Instant::now()));
-        Ok(is_right != Some(false))
+        let keys = &self.deps.keys;
+        let is_correct = is_key_correct(view, keys, keys.sealing_id(), usize::MAX)?;
+        *last = is_correct.map(|is_correct| (is_correct, Instant::now()));
+        Ok(is_correct != Some(false))
     }
 
     /// Re-encrypts an account's values that were sealed with another key, skipping those that this
@@ -87,12 +87,13 @@ impl Accounts {
         user: &User,
         issuer: &dyn TokenIssuer,
     ) -> Result<Vec<Resealed>, StateError> {
-        let (keys, id) = (&self.parts.keys, user.id.to_be_bytes());
+        let (keys, id) = (&self.deps.keys, user.id.to_be_bytes());
         let values = values_of(view, user)?.into_iter();
         let old = values.filter(|value| key_id_of(&value.sealed) != Some(keys.sealing_id()));
         let resealed = old.filter_map(|value| {
             let plain = keys.open(value.purpose, &id, &value.sealed).ok()?;
-            let receiver = value.way.map(|way| Receiver::of_plain(way, &plain));
+            let receiver =
+                value.transport.map(|transport| Recipient::from_plaintext(transport, &plain));
             let fingerprint = receiver.and_then(|it| fingerprints(keys, &it).into_iter().next());
             Some(Resealed {
                 user_id: user.id,
@@ -106,15 +107,15 @@ impl Accounts {
 
     /// Returns the ID of the current sealing key.
     pub(crate) fn sealing_id(&self) -> u32 {
-        self.parts.keys.sealing_id()
+        self.deps.keys.sealing_id()
     }
 }
 
-fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateError> {
+fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<SealedValue>, StateError> {
     let mut values = Vec::new();
-    let mut add = |purpose, sealed: &[u8], way| {
+    let mut add = |purpose, sealed: &[u8], transport| {
         let sealed = sealed.to_vec();
-        values.extend((!sealed.is_empty()).then_some(Value { purpose, sealed, way }));
+        values.extend((!sealed.is_empty()).then_some(SealedValue { purpose, sealed, transport }));
     };
     add(Purpose::PASSWORD, &user.sealed_password, None);
     add(Purpose::TOTP, &user.sealed_totp, None);
@@ -133,8 +134,8 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateErro
             add(Purpose::DESTINATION, &sale.sealed_destination, None);
         }
     }
-    for contact in all_contacts(&view.notice_settings(user.id)?) {
-        add(Purpose::CONTACT, &contact.sealed, Way::of(contact.channel()));
+    for contact in all_contacts(&view.notification_settings(user.id)?) {
+        add(Purpose::CONTACT, &contact.sealed, Way::from_channel(contact.channel()));
     }
     Ok(values)
 }

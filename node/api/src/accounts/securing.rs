@@ -11,9 +11,9 @@ use super::sessions::logged_out;
 use super::{Caller, bad_field};
 use crate::dto::account::{NewPassword, PendingChange, PendingKind};
 use crate::dto::recovery::{RecoveryKind, RecoveryMethod, SecureAccount};
-use crate::notices::shown_contact;
-use crate::parameters::Asked;
-use crate::private::{Given, of_body};
+use crate::notifications::display_contact;
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, parse_body};
 use crate::problem::Problem;
 
 /// Sets a new password, revokes all sessions, API tokens and links, and reverts pending changes.
@@ -30,11 +30,11 @@ use crate::problem::Problem;
     security(("cookie" = []))
 )]
 pub(super) async fn secure_account(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<SecureAccount>,
+    body: JsonBody<SecureAccount>,
 ) -> Result<Response, Problem> {
-    let SecureAccount { password, remove } = of_body(body)?;
+    let SecureAccount { password, remove } = parse_body(body)?;
     let sealed_password = caller.seal_new_password(NewPassword { password }).await?;
     let change = match remove.is_empty() {
         true => Change::SecureAccount(sealed_password),
@@ -79,7 +79,7 @@ pub(super) fn recovery_methods(
         id: address.miner.clone(),
         name: Some(address.miner.clone()),
     });
-    let contacts = view.notice_settings(user.id)?.contacts;
+    let contacts = view.notification_settings(user.id)?.contacts;
     let emails = contacts.iter().filter(|it| {
         let is_verified = it.state() != ContactState::Unconfirmed;
         it.channel() == Channel::Email && is_verified && is_in_effect(it.pending)
@@ -87,7 +87,7 @@ pub(super) fn recovery_methods(
     let emails = emails.map(|contact| RecoveryMethod {
         kind: RecoveryKind::Email,
         id: contact.id.to_string(),
-        name: shown_contact(&caller.desk, user.id, contact),
+        name: display_contact(&caller.service, user.id, contact),
     });
     Ok(wallets.chain(emails).collect())
 }
@@ -124,8 +124,8 @@ pub(super) fn pending(
         add(PendingKind::PayeeChanged, Some(referrer.next_payee), referrer.next_payee_from_ms);
         add(PendingKind::PayeeChanged, Some(referrer.payee), referrer.provisional_until_ms);
     }
-    let settings = view.notice_settings(user.id)?;
-    let shown = |contact| shown_contact(&caller.desk, user.id, contact);
+    let settings = view.notification_settings(user.id)?;
+    let shown = |contact| display_contact(&caller.service, user.id, contact);
     for contact in settings.contacts.iter().filter(|it| it.state() != ContactState::Unconfirmed) {
         add(PendingKind::ContactAdded, shown(contact), until_ms(contact.pending));
     }

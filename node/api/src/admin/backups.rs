@@ -4,19 +4,19 @@ use axum::extract::State;
 use axum::routing::post;
 use axum::{Json, Router};
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
-use crate::backups::BackupMade;
+use crate::backups::CreatedBackup;
 use crate::paths;
 use crate::problem::{self, Problem};
 
 pub(super) fn router() -> Router<Admin> {
-    Router::new().route(paths::BACK_UP.path(), post(make))
+    Router::new().route(paths::BACK_UP.path(), post(create))
 }
 
-async fn make(State(admin): State<Admin>) -> Answer<BackupMadeAnswer> {
-    let made = admin.backups.back_up().await;
-    made.map(Json).map_err(|error| Problem::new(problem::NO_BACKUP, error))
+async fn create(State(admin): State<Admin>) -> AdminResult<BackupResponse> {
+    let result = admin.backups.back_up().await;
+    result.map(Json).map_err(|error| Problem::new(problem::NO_BACKUP, error))
 }
 
-type BackupMadeAnswer = Json<BackupMade>;
+type BackupResponse = Json<CreatedBackup>;

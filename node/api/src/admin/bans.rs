@@ -6,17 +6,17 @@ use raftpool_ledger::bans::{BanTarget, IpNetwork};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{LiftBan, LiftBroadBan};
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
 use crate::dto::ban::{Bans, LiftRequest};
-use crate::dto::names::ChangeKind;
-use crate::parameters::{Asked, takes};
+use crate::dto::enums::ChangeKind;
+use crate::input::trimmed;
+use crate::parameters::{QueryParams, query_params};
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::trimmed;
 
-takes! {
+query_params! {
     /// Where a page of bans begins.
     After {
         /// Go on after this miner: what `next_after_miner` said.
@@ -27,22 +27,25 @@ takes! {
 }
 
 /// `GET /admin/v1/bans`
-pub(super) async fn list(State(admin): State<Admin>, asked: Asked<After>) -> Answer<At<Bans>> {
+pub(super) async fn list(
+    State(admin): State<Admin>,
+    params: QueryParams<After>,
+) -> AdminResult<At<Bans>> {
     let incomplete = |missing| {
         let detail = "after_miner and after_worker must be given together";
         Err(Problem::parameter(missing, detail))
     };
-    let after = match (asked.by.after_miner, asked.by.after_worker) {
+    let after = match (params.params.after_miner, params.params.after_worker) {
         (Some(_), None) => return incomplete("after_worker"),
         (None, Some(_)) => return incomplete("after_miner"),
         (miner, worker) => miner.zip(worker),
     };
     let source = admin.source().await;
-    let of_this_node = admin.bans.list();
+    let local_bans = admin.bans.list();
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| Bans::read(view, source, after, of_this_node, now_ms))
+        .read(params.min_index, move |view| Bans::read(view, source, after, local_bans, now_ms))
         .await
 }
 
@@ -50,9 +53,9 @@ pub(super) async fn list(State(admin): State<Admin>, asked: Asked<After>) -> Ans
 pub(super) async fn lift(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<LiftRequest>,
-) -> Answer<Changed> {
-    let LiftRequest { author, reason, miner, worker, network, ip } = of_body(body)?;
+    body: JsonBody<LiftRequest>,
+) -> AdminResult<Changed> {
+    let LiftRequest { author, reason, miner, worker, network, ip } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     match (miner, worker, network, ip) {
@@ -60,16 +63,16 @@ pub(super) async fn lift(
             lift_worker(&admin, &author, miner, worker, reason).await
         }
         (Some(miner), None, None, None) => {
-            let target = BanTarget::Address(address_of(&admin, &miner)?);
+            let target = BanTarget::Address(body_address(&admin, &miner)?);
             lift_broad(&admin, &author, target, reason).await
         }
         (None, None, Some(network), None) => {
-            lift_broad(&admin, &author, network_of(&network)?, reason).await
+            lift_broad(&admin, &author, parse_network(&network)?, reason).await
         }
         (None, None, None, Some(ip)) => {
             let is_lifted = admin.bans.lift_ip(ip);
-            let who = format!("{ip} is not banned on this node");
-            lifted_here(&admin, &author, is_lifted, who).await
+            let detail = format!("{ip} is not banned on this node");
+            local_lift_response(&admin, &author, is_lifted, detail).await
         }
         _ => {
             let detail = "specify one of miner (with or without worker), network and ip";
@@ -79,7 +82,7 @@ pub(super) async fn lift(
 }
 
 /// Parses a network as a ban target.
-pub(super) fn network_of(text: &str) -> Answer<BanTarget> {
+pub(super) fn parse_network(text: &str) -> AdminResult<BanTarget> {
     match trimmed(text).parse::<IpNetwork>() {
         Ok(network) => Ok(BanTarget::Network(network)),
         Err(cause) => Err(Problem::new(problem::BAD_BODY, format!("network: {cause}"))),
@@ -91,13 +94,13 @@ async fn lift_broad(
     author: &Author,
     target: BanTarget,
     reason: String,
-) -> Answer<Changed> {
+) -> AdminResult<Changed> {
     admin.catch_up().await?;
     let (wanted, now_ms) = (target.clone(), admin.now_ms());
     let present = admin.reader.read(None, move |view| view.broad_ban(&wanted, now_ms)).await?;
     if present.value.is_none() {
         let detail = format!("{target} is not banned");
-        return Err(Problem::new(problem::OVERTAKEN, detail).at(present.index));
+        return Err(Problem::new(problem::OVERTAKEN, detail).at_index(present.index));
     }
     let (miner, network) = target.fields();
     let body = Body::LiftBroadBan(LiftBroadBan { miner, network, reason });
@@ -110,7 +113,7 @@ async fn lift_worker(
     miner: String,
     worker: String,
     reason: String,
-) -> Answer<Changed> {
+) -> AdminResult<Changed> {
     admin.catch_up().await?;
     let is_lifted_here = admin.bans.lift_worker(&miner, &worker);
     let (of_miner, of_worker) = (miner.clone(), worker.clone());
@@ -128,22 +131,22 @@ async fn lift_worker(
             Some(_) => format!("all workers of {miner} are banned; lift the ban on the address"),
             None => format!("worker \"{worker}\" of {miner} is not banned"),
         };
-        return lifted_here(admin, author, is_lifted_here, detail).await;
+        return local_lift_response(admin, author, is_lifted_here, detail).await;
     }
     let body = Body::LiftBan(LiftBan { miner, worker, reason });
     admin.propose(author, ChangeKind::BanLifted, body).await
 }
 
 /// Returns the response for a ban that is not in the ledger.
-async fn lifted_here(
+async fn local_lift_response(
     admin: &Admin,
     author: &Author,
     is_lifted: bool,
     detail: String,
-) -> Answer<Changed> {
+) -> AdminResult<Changed> {
     let At { index, .. } = admin.reader.read(None, |_| Ok(())).await?;
     if !is_lifted {
-        return Err(Problem::new(problem::OVERTAKEN, detail).at(index));
+        return Err(Problem::new(problem::OVERTAKEN, detail).at_index(index));
     }
     let Author { name, uid, .. } = author;
     tracing::info!(author = name, uid, "local ban lifted");

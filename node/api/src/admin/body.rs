@@ -4,22 +4,22 @@ use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
 
 use super::changes::Admin;
-pub(super) use crate::private::{Given, of_body};
+pub(super) use crate::private::{JsonBody, parse_body};
 use crate::problem::{self, Problem};
 
-pub(super) type Answer<T> = Result<T, Problem>;
+pub(super) type AdminResult<T> = Result<T, Problem>;
 
 /// Returns the canonical form of an address in a request body.
-pub(super) fn address_of(admin: &Admin, text: &str) -> Answer<String> {
+pub(super) fn body_address(admin: &Admin, text: &str) -> AdminResult<String> {
     let address = admin.issuer.canonical_address(text);
     address.map_err(|error| Problem::field("address", error))
 }
 
 /// Returns the canonical form of an address in a request path.
-pub(super) fn address_in(
+pub(super) fn path_address(
     admin: &Admin,
     path: Result<Path<String>, PathRejection>,
-) -> Answer<String> {
+) -> AdminResult<String> {
     let Path(text) =
         path.map_err(|_| Problem::new(problem::BAD_PATH, "invalid path: expected UTF-8"))?;
     let address = admin.issuer.canonical_address(&text);

@@ -8,20 +8,20 @@ use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use raftpool_ledger::version::check_finalized;
 use raftpool_ledger::version_needed;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
 use crate::dto::branding::{BrandingRequest, BrandingSettings};
-use crate::dto::names::ChangeKind;
-use crate::parameters::Asked;
+use crate::dto::enums::ChangeKind;
+use crate::input::without_whitespace;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::without_blanks;
 
 /// Fits the largest logo in base64 together with the longest terms.
 const BODY_BYTES_MAX: usize = 256 * 1024;
@@ -33,8 +33,11 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/branding`
-async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<BrandingSettings>> {
-    let read = admin.reader.read(asked.min_index, BrandingSettings::read);
+async fn show(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<BrandingSettings>> {
+    let read = admin.reader.read(params.min_index, BrandingSettings::read);
     read.await
 }
 
@@ -42,9 +45,9 @@ async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<BrandingSet
 async fn change(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<BrandingRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<BrandingRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author.clone(), &request.reason, peer)?;
     let body = Body::SetBranding(command_of(request, admin.coin_id)?);
     let _turn = admin.turn().await?;
@@ -55,8 +58,8 @@ async fn change(
     admin.propose(&author, ChangeKind::BrandingChanged, body).await
 }
 
-fn command_of(request: BrandingRequest, coin: CoinId) -> Answer<SetBranding> {
-    let logo = request.logo.map(|text| STANDARD.decode(without_blanks(&text)));
+fn command_of(request: BrandingRequest, coin: CoinId) -> AdminResult<SetBranding> {
+    let logo = request.logo.map(|text| STANDARD.decode(without_whitespace(&text)));
     let logo = logo.transpose().map_err(|_| Problem::field("logo", "expected base64"))?;
     let links = request.links.map(|links| {
         let items =
@@ -79,17 +82,17 @@ fn command_of(request: BrandingRequest, coin: CoinId) -> Answer<SetBranding> {
 /// Removes invisible characters, which pasted text and emoji often contain and the ledger would
 /// reject.
 fn line(typed: &str) -> String {
-    shown(typed).trim().to_owned()
+    sanitize(typed).trim().to_owned()
 }
 
 fn lines(typed: &str) -> String {
-    let lines = typed.lines().map(|line| shown(line).trim_end().to_owned());
+    let lines = typed.lines().map(|line| sanitize(line).trim_end().to_owned());
     let text = lines.collect::<Vec<_>>().join("\n");
     text.trim_matches('\n').to_owned()
 }
 
 fn colour(typed: &str) -> String {
-    let typed = without_blanks(typed).to_ascii_lowercase();
+    let typed = without_whitespace(typed).to_ascii_lowercase();
     let digits = typed.strip_prefix('#').unwrap_or(&typed);
     match digits.len() {
         0 => String::new(),

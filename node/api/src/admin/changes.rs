@@ -9,28 +9,28 @@ use axum::response::{IntoResponse, Response};
 use raftpool_ledger::coin::{CoinCluster, CoinId, Currency};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::operators::{by_operator, by_operator_seeing};
+use raftpool_ledger::operators::{by_operator, by_operator_if_unchanged};
 use raftpool_ledger::{Clock, Cluster, compose};
 use tokio::sync::{Mutex, MutexGuard};
 
-use super::forecast::Unfinished;
+use super::forecast::PendingForecasts;
 use crate::accounts::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
-use crate::census::Census;
 use crate::coins::Coins;
 use crate::control::ClusterControl;
 use crate::drain::DrainControl;
 use crate::dto::admin::{Changed, Source};
-use crate::dto::names::ChangeKind;
-use crate::dto::word::Words;
+use crate::dto::enums::ChangeKind;
+use crate::dto::open_enum::ApiEnum;
+use crate::input::trimmed;
 use crate::issuer::TokenIssuer;
-use crate::naming::is_break;
-use crate::payouts::PayoutInsight;
+use crate::miner_stats::MinerStatsCache;
+use crate::naming::is_control_or_line_break;
+use crate::payouts::PayoutInspector;
 use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::proposing::{self, Audience};
 use crate::reading::{At, Reader};
-use crate::typed::trimmed;
 
 /// Maximum length of an author's name.
 const AUTHOR_BYTES_MAX: usize = 64;
@@ -44,14 +44,14 @@ const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
 const TURN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Dependencies of the admin socket.
-pub struct AdminParts {
+pub struct AdminDeps {
     pub cluster: Arc<dyn Cluster>,
     /// Provides the timestamps of commands.
     pub clock: Arc<dyn Clock>,
     /// Takes this node out of service and back.
     pub drain: Arc<dyn DrainControl>,
     /// The coins, starting with the default coin. Each is served as soon as the ledger has it.
-    pub coins: Vec<AdminCoinParts>,
+    pub coins: Vec<AdminCoinDeps>,
     pub backups: Arc<dyn BackupControl>,
     /// Verifies the ledger and its archive.
     pub verifier: Arc<dyn super::Verifier>,
@@ -60,7 +60,7 @@ pub struct AdminParts {
 }
 
 /// Per-coin dependencies of the admin socket.
-pub struct AdminCoinParts {
+pub struct AdminCoinDeps {
     pub id: CoinId,
     /// Node status for this coin, and membership changes.
     pub control: Arc<dyn ClusterControl>,
@@ -69,7 +69,7 @@ pub struct AdminCoinParts {
     /// Bans that are local to this node.
     pub bans: Arc<dyn LocalBans>,
     /// State of this node's payout task.
-    pub payouts: Arc<dyn PayoutInsight>,
+    pub payouts: Arc<dyn PayoutInspector>,
 }
 
 /// State shared by the handlers of one coin.
@@ -85,13 +85,13 @@ pub(crate) struct Admin {
     pub(super) drain: Arc<dyn DrainControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
     pub(super) bans: Arc<dyn LocalBans>,
-    pub(super) payouts: Arc<dyn PayoutInsight>,
+    pub(super) payouts: Arc<dyn PayoutInspector>,
     pub(super) backups: Arc<dyn BackupControl>,
     pub(super) verifier: Arc<dyn super::Verifier>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(super) forecasts: Arc<Unfinished>,
-    pub(super) census: Arc<Census>,
+    pub(super) forecasts: Arc<PendingForecasts>,
+    pub(super) miner_stats: Arc<MinerStatsCache>,
     /// Serializes changes through this node. Held from reading the current state until the
     /// response. Each coin has its own lock, because a change may wait for a wallet.
     turn: Arc<Mutex<()>>,
@@ -147,37 +147,37 @@ impl Author {
         match (&self.session_hash, &self.seen) {
             (None, _) => body,
             (Some(hash), None) => by_operator(hash, body),
-            (Some(hash), Some(seen)) => by_operator_seeing(hash, seen.clone(), body),
+            (Some(hash), Some(seen)) => by_operator_if_unchanged(hash, seen.clone(), body),
         }
     }
 }
 
 impl Admin {
     /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
-    pub(super) fn for_each_coin(parts: AdminParts) -> Vec<Self> {
-        let reader = Reader::new(Arc::clone(&parts.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
-        let coins = Coins::new(&reader, parts.coins.iter().map(|coin| coin.id));
-        let controls = parts.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
+    pub(super) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
+        let reader = Reader::new(Arc::clone(&deps.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
+        let coins = Coins::new(&reader, deps.coins.iter().map(|coin| coin.id));
+        let controls = deps.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
         let controls = Arc::new(BTreeMap::from_iter(controls));
-        let admins = parts.coins.into_iter().map(|coin| {
-            let cluster = CoinCluster::of(Arc::clone(&parts.cluster), coin.id);
+        let admins = deps.coins.into_iter().map(|coin| {
+            let cluster = CoinCluster::wrap(Arc::clone(&deps.cluster), coin.id);
             Self {
                 coin_id: coin.id,
                 coins: Arc::clone(&coins),
                 controls: Arc::clone(&controls),
-                reader: reader.over(&cluster),
+                reader: reader.for_cluster(&cluster),
                 cluster,
                 control: coin.control,
-                drain: Arc::clone(&parts.drain),
+                drain: Arc::clone(&deps.drain),
                 bans: coin.bans,
                 issuer: coin.issuer,
                 payouts: coin.payouts,
-                backups: Arc::clone(&parts.backups),
-                verifier: Arc::clone(&parts.verifier),
-                accounts: parts.accounts.clone(),
-                clock: Arc::clone(&parts.clock),
+                backups: Arc::clone(&deps.backups),
+                verifier: Arc::clone(&deps.verifier),
+                accounts: deps.accounts.clone(),
+                clock: Arc::clone(&deps.clock),
                 forecasts: Arc::default(),
-                census: Arc::default(),
+                miner_stats: Arc::default(),
                 turn: Arc::default(),
             }
         });
@@ -222,7 +222,7 @@ impl Admin {
                 Problem::new(problem::BAD_BODY, detail)
             }
         };
-        Err(problem.at(open.index))
+        Err(problem.at_index(open.index))
     }
 
     /// Waits for the previous change to finish and takes the change lock.
@@ -245,15 +245,21 @@ impl Admin {
         let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
             Ok(index) => {
-                let word = change.word();
-                tracing::info!(author = name, uid, change = word, index, "operator change applied");
+                let change_name = change.wire_name();
+                tracing::info!(
+                    author = name,
+                    uid,
+                    change = change_name,
+                    index,
+                    "operator change applied"
+                );
                 Ok(Changed { index, change: change.into(), payout_id: None })
             }
             Err(problem) => {
                 tracing::warn!(
                     author = name,
                     uid,
-                    change = change.word(),
+                    change = change.wire_name(),
                     problem = problem.detail(),
                     "operator change rejected or not committed"
                 );
@@ -279,12 +285,12 @@ impl IntoResponse for Changed {
     }
 }
 
-pub(super) fn check_line(field: &str, given: &str, bytes_max: usize) -> Result<(), Problem> {
-    let problem = if trimmed(given).is_empty() {
+pub(super) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(), Problem> {
+    let problem = if trimmed(value).is_empty() {
         "must not be empty".to_owned()
-    } else if given.len() > bytes_max {
-        format!("is {} bytes long; the maximum is {bytes_max}", given.len())
-    } else if given.chars().any(is_break) {
+    } else if value.len() > bytes_max {
+        format!("is {} bytes long; the maximum is {bytes_max}", value.len())
+    } else if value.chars().any(is_control_or_line_break) {
         // Other invisible characters occur in emoji and some scripts, and the ledger strips them.
         "must be a single line without control characters".to_owned()
     } else {
@@ -298,7 +304,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reason_is_one_line_of_whatever_people_write() {
+    fn reason_accepts_any_single_non_empty_line() {
         for fine in ["it works \u{2764}\u{fe0f}", "می\u{200c}خواهم"] {
             assert!(check_line("reason", fine, 500).is_ok(), "{fine}");
         }

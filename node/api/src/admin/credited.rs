@@ -3,13 +3,13 @@
 use raftpool_ledger::command::Account;
 use raftpool_ledger::command::command::Body;
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::problem::{self, Problem};
 
 /// Rejects a change that credits an address that the pool cannot pay. Debits are not checked, so that the
 /// balance of such an address can be moved.
-pub(super) async fn check(admin: &Admin, body: &Body) -> Answer<()> {
+pub(super) async fn check(admin: &Admin, body: &Body) -> AdminResult<()> {
     let mut addresses = credited(body);
     if addresses.is_empty() {
         return Ok(());

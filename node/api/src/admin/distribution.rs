@@ -6,26 +6,26 @@ use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AdoptBlock, Scheme};
-use raftpool_ledger::settings::scheme_of_name;
+use raftpool_ledger::settings::parse_scheme;
 use raftpool_ledger::view::{LedgerView, StrayBlock, WeightsSource};
 use raftpool_ledger::{Rejection, StateError, compose};
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use super::funds::check_in_wallet;
 use super::strays::read_hash;
 use crate::dto::admin::Changed;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::stray::{DistributeRequest, Distribution, DistributionPart};
-use crate::parameters::{Asked, takes};
+use crate::input::{shorten, trimmed};
+use crate::parameters::{QueryParams, query_params};
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::{shorten, trimmed};
 
 /// Maximum number of miners listed in a preview.
 const PARTS_MAX: usize = 100;
 
-takes! {
+query_params! {
     /// A stray block, and how it is to be distributed.
     Wanted {
         /// The block's hash.
@@ -46,13 +46,13 @@ struct Plan {
 /// `GET /admin/v1/blocks/distribution?hash=&scheme=&miner=`
 pub(super) async fn preview(
     State(admin): State<Admin>,
-    asked: Asked<Wanted>,
-) -> Answer<At<Distribution>> {
-    let plan = plan(&admin, asked.by, "preview".into()).await?;
+    params: QueryParams<Wanted>,
+) -> AdminResult<At<Distribution>> {
+    let plan = plan(&admin, params.params, "preview".into()).await?;
     let body = Body::AdoptBlock(plan.command.clone());
     let command = compose("preview", admin.now_ms(), body);
     let read = move |view: &LedgerView<'_>| view.preview(&command, |view| describe(view, &plan));
-    let found = admin.reader.read(asked.min_index, read).await?;
+    let found = admin.reader.read(params.min_index, read).await?;
     Ok(At {
         index: found.index,
         ledger_time_ms: found.ledger_time_ms,
@@ -64,13 +64,13 @@ pub(super) async fn preview(
 pub(super) async fn distribute(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DistributeRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<DistributeRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let _turn = admin.turn().await?;
-    let wanted = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
-    let plan = plan(&admin, wanted, request.reason).await?;
+    let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
+    let plan = plan(&admin, query, request.reason).await?;
     // The operator who acknowledged the block may have recorded its amount as a deposit.
     if plan.stray.acknowledgement.is_some() && !request.is_forced {
         check_in_wallet(&admin, plan.stray.amount_atomic).await?;
@@ -79,10 +79,10 @@ pub(super) async fn distribute(
     admin.propose(&author, ChangeKind::BlockDistributed, body).await
 }
 
-async fn plan(admin: &Admin, wanted: Wanted, reason: String) -> Answer<Plan> {
-    let hash = read_hash(&wanted.hash.unwrap_or_default())?;
-    let scheme = read_scheme(wanted.scheme.as_deref())?;
-    let miner = wanted.miner.map(|miner| address_of(admin, &miner));
+async fn plan(admin: &Admin, query: Wanted, reason: String) -> AdminResult<Plan> {
+    let hash = read_hash(&query.hash.unwrap_or_default())?;
+    let scheme = read_scheme(query.scheme.as_deref())?;
+    let miner = query.miner.map(|miner| body_address(admin, &miner));
     let miner = miner.transpose()?.unwrap_or_default();
     admin.catch_up().await?;
     let stray = admin.reader.read(None, move |view| view.stray_block(&hash));
@@ -110,11 +110,11 @@ async fn plan(admin: &Admin, wanted: Wanted, reason: String) -> Answer<Plan> {
     Ok(Plan { stray, weights, command })
 }
 
-fn read_scheme(name: Option<&str>) -> Answer<Scheme> {
+fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
     let Some(name) = name else {
         return Ok(Scheme::Pplns);
     };
-    scheme_of_name(&trimmed(name).to_ascii_lowercase()).ok_or_else(|| {
+    parse_scheme(&trimmed(name).to_ascii_lowercase()).ok_or_else(|| {
         let detail =
             format!("scheme: expected pplns, solo, pps or fpps, got \"{}\"", shorten(name));
         Problem::new(problem::BAD_BODY, detail)
@@ -126,7 +126,7 @@ fn describe(view: &LedgerView<'_>, plan: &Plan) -> Result<Distribution, StateErr
     let (amount_atomic, mined_at_ms) = (plan.stray.amount_atomic, plan.command.mined_at_ms);
     let mut shares = view.block_shares(&plan.stray.hash, amount_atomic)?;
     shares.sort_by_key(|(_, amount)| Reverse(*amount));
-    let restore = view.beginning()?;
+    let restore = view.last_restore()?;
     let is_before_restore = restore.is_some_and(|restore| mined_at_ms <= restore.time_ms);
     let part = |(miner, amount_atomic): &(String, u64)| {
         let known = view.miner(miner)?.filter(|_| is_before_restore);

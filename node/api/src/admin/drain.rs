@@ -6,10 +6,10 @@ use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 
@@ -24,7 +24,7 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/node`
-async fn status(State(admin): State<Admin>, _: Asked) -> Answer<Json<DrainStatus>> {
+async fn status(State(admin): State<Admin>, _: QueryParams) -> AdminResult<Json<DrainStatus>> {
     Ok(Json(admin.drain.status()))
 }
 
@@ -32,9 +32,9 @@ async fn status(State(admin): State<Admin>, _: Asked) -> Answer<Json<DrainStatus
 async fn drain(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DrainRequest>,
-) -> Answer<Json<DrainStatus>> {
-    let DrainRequest { author, over_ms, is_forced } = of_body(body)?;
+    body: JsonBody<DrainRequest>,
+) -> AdminResult<Json<DrainStatus>> {
+    let DrainRequest { author, over_ms, is_forced } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     if over_ms.is_some_and(|over_ms| over_ms > OVER_MS_MAX) {
         let detail = format!("over_ms must be at most {OVER_MS_MAX} (1 day)");
@@ -53,9 +53,9 @@ async fn drain(
 async fn undrain(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<UndrainRequest>,
-) -> Answer<Json<DrainStatus>> {
-    let UndrainRequest { author } = of_body(body)?;
+    body: JsonBody<UndrainRequest>,
+) -> AdminResult<Json<DrainStatus>> {
+    let UndrainRequest { author } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     tracing::info!(author = name, uid, "end of drain requested");
     Ok(Json(admin.drain.undrain()))

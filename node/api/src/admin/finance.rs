@@ -6,13 +6,13 @@ use axum::{Extension, Router};
 use raftpool_ledger::command::WithdrawFees;
 use raftpool_ledger::command::command::Body;
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use super::review;
 use crate::dto::admin::Changed;
+use crate::dto::enums::ChangeKind;
 use crate::dto::finance::{FeeRecipient, IncomePage, PoolFees, WithdrawRequest};
-use crate::dto::names::ChangeKind;
-use crate::parameters::{Asked, takes};
+use crate::parameters::{QueryParams, query_params};
 use crate::paths;
 use crate::reading::At;
 
@@ -28,10 +28,10 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/fees`
-async fn fees(State(admin): State<Admin>, asked: Asked) -> Answer<At<PoolFees>> {
+async fn fees(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<PoolFees>> {
     admin
         .reader
-        .read(asked.min_index, |view| {
+        .read(params.min_index, |view| {
             let fees = view.pool_fees()?;
             let shares = view.settings()?.unwrap_or_default().fee_recipients_bps;
             let recipient = |(address, share_bps)| FeeRecipient { address, share_bps };
@@ -49,12 +49,12 @@ async fn fees(State(admin): State<Admin>, asked: Asked) -> Answer<At<PoolFees>> 
 async fn withdraw(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<WithdrawRequest>,
-) -> Answer<Changed> {
-    let request: WithdrawRequest = of_body(body)?;
+    body: JsonBody<WithdrawRequest>,
+) -> AdminResult<Changed> {
+    let request: WithdrawRequest = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::WithdrawFees(WithdrawFees {
-        miner: address_of(&admin, &request.address)?,
+        miner: body_address(&admin, &request.address)?,
         // The ledger rejects an amount this large and reports the limit.
         amount_atomic: u64::try_from(request.amount_atomic.0).unwrap_or(u64::MAX),
         number: request.number,
@@ -64,7 +64,7 @@ async fn withdraw(
     admin.propose(&author, ChangeKind::FundsMoved, body).await
 }
 
-takes! {
+query_params! {
     /// A page of income.
     IncomeQuery {
         /// Start of the period; the default is the beginning of the ledger.
@@ -75,12 +75,15 @@ takes! {
 }
 
 /// `GET /admin/v1/income?since_ms=&from_index=`
-async fn income(State(admin): State<Admin>, asked: Asked<IncomeQuery>) -> Answer<At<IncomePage>> {
-    let since_ms = asked.by.since_ms.unwrap_or_default();
-    let from_index = asked.by.from_index.unwrap_or_default();
+async fn income(
+    State(admin): State<Admin>,
+    params: QueryParams<IncomeQuery>,
+) -> AdminResult<At<IncomePage>> {
+    let since_ms = params.params.since_ms.unwrap_or_default();
+    let from_index = params.params.from_index.unwrap_or_default();
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let page = view.income(since_ms, from_index, INCOME_ENTRIES_MAX)?;
             Ok(IncomePage::from(page))
         })

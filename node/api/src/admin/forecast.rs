@@ -10,44 +10,44 @@ use raftpool_ledger::incentives::{Forecast, day_of};
 use raftpool_ledger::settings::check_settings;
 use tokio::sync::Mutex;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::Admin;
-use super::settings::whole;
+use super::settings::complete_settings;
 use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
 const STEPS_PER_REQUEST: usize = 16;
 /// Maximum number of forecasts kept between requests. The oldest is dropped and has to start over.
-const UNFINISHED_MAX: usize = 16;
+const PENDING_MAX: usize = 16;
 
 /// The settings and the day of a forecast.
-type Question = (Settings, u64);
+type ForecastKey = (Settings, u64);
 
 /// Unfinished forecasts, newest first.
 #[derive(Default)]
-pub(super) struct Unfinished(Mutex<Vec<(Question, Forecast)>>);
+pub(super) struct PendingForecasts(Mutex<Vec<(ForecastKey, Forecast)>>);
 
 /// `POST /admin/v1/settings/forecast`
 pub(super) async fn forecast(
     State(admin): State<Admin>,
-    body: Given<ForecastRequest>,
-) -> Answer<At<ForecastAnswer>> {
-    let in_force = admin.settings(None).await?.value;
-    let settings = whole(&admin, of_body(body)?.settings, in_force.as_ref())?;
+    body: JsonBody<ForecastRequest>,
+) -> AdminResult<At<ForecastAnswer>> {
+    let current = admin.settings(None).await?.value;
+    let settings = complete_settings(&admin, parse_body(body)?.settings, current.as_ref())?;
     check_settings(&settings, &admin.coins.get(admin.coin_id)?.params)
         .map_err(|why| Problem::new(problem::REFUSED, why.to_string()))?;
     let now_ms = admin.now_ms();
     let fresh = Forecast::new(&settings, now_ms);
-    let question = (settings, day_of(now_ms));
-    let mut forecast = admin.forecasts.take(&question).await.unwrap_or(fresh);
+    let key = (settings, day_of(now_ms));
+    let mut forecast = admin.forecasts.take(&key).await.unwrap_or(fresh);
     let read = admin.reader.read(None, move |view| {
         let cost = (0..STEPS_PER_REQUEST).find_map(|_| forecast.step(view).transpose());
         Ok((cost.transpose()?, forecast))
     });
     let read = read.await?;
     if let (None, forecast) = &read.value {
-        admin.forecasts.keep(question, forecast.clone()).await;
+        admin.forecasts.keep(key, forecast.clone()).await;
     }
     Ok(read.map(|(cost, forecast)| ForecastAnswer {
         cost: cost.map(Into::into),
@@ -55,16 +55,16 @@ pub(super) async fn forecast(
     }))
 }
 
-impl Unfinished {
-    async fn take(&self, question: &Question) -> Option<Forecast> {
+impl PendingForecasts {
+    async fn take(&self, key: &ForecastKey) -> Option<Forecast> {
         let mut all = self.0.lock().await;
-        let place = all.iter().position(|(asked, _)| asked == question)?;
-        Some(all.remove(place).1)
+        let position = all.iter().position(|(stored, _)| stored == key)?;
+        Some(all.remove(position).1)
     }
 
-    async fn keep(&self, question: Question, forecast: Forecast) {
+    async fn keep(&self, key: ForecastKey, forecast: Forecast) {
         let mut all = self.0.lock().await;
-        all.insert(0, (question, forecast));
-        all.truncate(UNFINISHED_MAX);
+        all.insert(0, (key, forecast));
+        all.truncate(PENDING_MAX);
     }
 }

@@ -4,25 +4,26 @@ use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
-use raftpool_ledger::view::account_of_name;
+use raftpool_ledger::view::account_by_name;
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::{Changed, MoveRequest, ReverseRequest};
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
+use crate::input::shorten;
 use crate::problem::{self, Problem};
-use crate::typed::shorten;
 
 /// `POST /admin/v1/funds/move`
 pub(super) async fn move_funds(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<MoveRequest>,
-) -> Answer<Changed> {
-    let MoveRequest { author, reason, from, to, miner, amount_atomic, is_forced } = of_body(body)?;
+    body: JsonBody<MoveRequest>,
+) -> AdminResult<Changed> {
+    let MoveRequest { author, reason, from, to, miner, amount_atomic, is_forced } =
+        parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let account = |field: &str, name: &str| {
-        account_of_name(name).ok_or_else(|| {
+        account_by_name(name).ok_or_else(|| {
             let detail = format!("{field}: unknown account \"{}\"", shorten(name));
             Problem::new(problem::BAD_BODY, detail)
         })
@@ -31,7 +32,7 @@ pub(super) async fn move_funds(
     let amount_atomic = u64::try_from(amount_atomic.0).map_err(|_| {
         Problem::new(problem::BAD_BODY, "amount_atomic: exceeds the maximum amount")
     })?;
-    let miner = miner.map(|miner| address_of(&admin, &miner)).transpose()?;
+    let miner = miner.map(|miner| body_address(&admin, &miner)).transpose()?;
     let _turn = admin.turn().await?;
     if from == Account::Deposits && !is_forced {
         check_in_wallet(&admin, amount_atomic).await?;
@@ -51,9 +52,9 @@ pub(super) async fn move_funds(
 pub(super) async fn reverse(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ReverseRequest>,
-) -> Answer<Changed> {
-    let ReverseRequest { author, reason, index } = of_body(body)?;
+    body: JsonBody<ReverseRequest>,
+) -> AdminResult<Changed> {
+    let ReverseRequest { author, reason, index } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     let body = Body::ReverseMove(ReverseMove { index, reason });
@@ -61,7 +62,7 @@ pub(super) async fn reverse(
 }
 
 /// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).
-pub(super) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> Answer<()> {
+pub(super) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> AdminResult<()> {
     let currency = admin.currency()?;
     let problem = match admin.payouts.wallet_surplus_atomic().await {
         Ok(surplus) if surplus >= amount_atomic.into() => return Ok(()),

@@ -9,19 +9,19 @@ use raftpool_ledger::command::{ConfirmDestination, PauseGateway, WaiveReconcilia
 use raftpool_ledger::sales::{Gateway, PROVIDERS, fiat_value};
 use raftpool_ledger::view::LedgerView;
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::{Changed, Source};
+use crate::dto::enums::ChangeKind;
 use crate::dto::gateway::{
     DestinationConfirmation, GatewayBudget, GatewayRequest, GatewayState, GatewayStatus, SaleDetail,
 };
-use crate::dto::names::ChangeKind;
 use crate::dto::sale::GatewayTerms;
-use crate::parameters::Asked;
+use crate::input::trimmed;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::trimmed;
 
 pub(super) fn router() -> Router<Admin> {
     Router::new()
@@ -33,15 +33,15 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// Proposes a change to a gateway, sale or destination.
-pub(super) async fn propose(admin: &Admin, author: &Author, body: Body) -> Answer<Changed> {
+pub(super) async fn propose(admin: &Admin, author: &Author, body: Body) -> AdminResult<Changed> {
     let _turn = admin.turn().await?;
     admin.propose(author, ChangeKind::GatewayChanged, body).await
 }
 
 /// `GET /admin/v1/gateways`
-async fn status(State(admin): State<Admin>, asked: Asked) -> Answer<At<GatewayStatus>> {
+async fn status(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<GatewayStatus>> {
     let (source, now_ms) = (admin.source().await, admin.now_ms());
-    admin.reader.read(asked.min_index, move |view| read(view, source, now_ms)).await
+    admin.reader.read(params.min_index, move |view| read(view, source, now_ms)).await
 }
 
 fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewayStatus, StateError> {
@@ -54,7 +54,7 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
             gateways.push(GatewayState::new(provider, is_offered, gateway));
         }
     }
-    let used_minor = view.sales_taken_minor(now_ms)?;
+    let used_minor = view.daily_sales_minor(now_ms)?;
     let remaining_minor = terms.daily_limit_minor.saturating_sub(used_minor);
     let open_sales = view.open_sales()?.into_iter().map(SaleDetail::from);
     let refunded_sales = view.refunded_sales()?.into_iter().map(SaleDetail::from);
@@ -77,18 +77,18 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
 async fn pause(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<GatewayRequest>,
-) -> Answer<Changed> {
-    set_paused(&admin, peer, of_body(body)?, true).await
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, peer, parse_body(body)?, true).await
 }
 
 /// `POST /admin/v1/gateways/resume`
 async fn resume(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<GatewayRequest>,
-) -> Answer<Changed> {
-    set_paused(&admin, peer, of_body(body)?, false).await
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, peer, parse_body(body)?, false).await
 }
 
 async fn set_paused(
@@ -96,7 +96,7 @@ async fn set_paused(
     peer: Peer,
     request: GatewayRequest,
     paused: bool,
-) -> Answer<Changed> {
+) -> AdminResult<Changed> {
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::PauseGateway(PauseGateway {
         provider: request.provider.known("provider")?.into(),
@@ -111,9 +111,9 @@ async fn set_paused(
 async fn waive(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<GatewayRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::WaiveReconciliation(WaiveReconciliation {
         provider: request.provider.known("provider")?.into(),
@@ -126,11 +126,11 @@ async fn waive(
 async fn confirm(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DestinationConfirmation>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<DestinationConfirmation>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let miner = address_of(&admin, &request.address)?;
+    let miner = body_address(&admin, &request.address)?;
     admin.catch_up().await?;
     let wanted = miner.clone();
     let found = admin.reader.read(None, move |view| view.destination(&wanted));

@@ -7,12 +7,12 @@ use raftpool_ledger::IMPORTED_MAX;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ImportBalances, OpeningBalance};
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use super::funds::check_in_wallet;
 use crate::dto::admin::Changed;
+use crate::dto::enums::ChangeKind;
 use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
-use crate::dto::names::ChangeKind;
 use crate::number::Decimal;
 use crate::paths;
 use crate::problem::{self, Problem};
@@ -23,7 +23,7 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::IMPORT.path(), post(import))
-        .route(paths::IMPORT_LOOKUP.path(), post(look_up))
+        .route(paths::IMPORT_LOOKUP.path(), post(lookup))
         .route(paths::IMPORT_WALLET.path(), get(wallet))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
@@ -32,19 +32,19 @@ pub(super) fn router() -> Router<Admin> {
 async fn import(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ImportRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<ImportRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     check_count(request.balances.len())?;
     let balances = request.balances.iter().map(|balance| {
         Ok(OpeningBalance {
-            miner: address_of(&admin, &balance.miner)?,
+            miner: body_address(&admin, &balance.miner)?,
             amount_atomic: atomic(balance.amount_atomic)?,
             threshold_atomic: atomic(balance.threshold_atomic)?,
         })
     });
-    let balances = balances.collect::<Answer<Vec<_>>>()?;
+    let balances = balances.collect::<AdminResult<Vec<_>>>()?;
     let _turn = admin.turn().await?;
     if !request.is_undo && !request.is_forced {
         // A repeated batch needs no funds, because the ledger already owes its amounts.
@@ -70,17 +70,17 @@ async fn import(
 }
 
 /// `POST /admin/v1/imports/lookup`
-async fn look_up(
+async fn lookup(
     State(admin): State<Admin>,
-    body: Given<ImportLookup>,
-) -> Answer<Json<OpeningBalances>> {
-    let ImportLookup { miners } = of_body(body)?;
+    body: JsonBody<ImportLookup>,
+) -> AdminResult<Json<OpeningBalances>> {
+    let ImportLookup { miners } = parse_body(body)?;
     check_count(miners.len())?;
     opening_balances(&admin, miners).await.map(Json)
 }
 
 /// `GET /admin/v1/imports/wallet`
-async fn wallet(State(admin): State<Admin>) -> Answer<Json<ImportWallet>> {
+async fn wallet(State(admin): State<Admin>) -> AdminResult<Json<ImportWallet>> {
     let unchecked = |error| {
         let detail = format!("cannot read the wallet: {error}; --force skips the wallet checks");
         Problem::new(problem::NOT_IN_WALLET, detail)
@@ -93,7 +93,7 @@ async fn wallet(State(admin): State<Admin>) -> Answer<Json<ImportWallet>> {
     }))
 }
 
-async fn opening_balances(admin: &Admin, miners: Vec<String>) -> Answer<OpeningBalances> {
+async fn opening_balances(admin: &Admin, miners: Vec<String>) -> AdminResult<OpeningBalances> {
     admin.catch_up().await?;
     let read = admin.reader.read(None, move |view| {
         let amounts = miners.iter().map(|miner| view.opening_balance(miner));
@@ -107,7 +107,7 @@ async fn opening_balances(admin: &Admin, miners: Vec<String>) -> Answer<OpeningB
     Ok(read.await?.value)
 }
 
-fn check_count(count: usize) -> Answer<()> {
+fn check_count(count: usize) -> AdminResult<()> {
     if count <= IMPORTED_MAX {
         return Ok(());
     }
@@ -115,7 +115,7 @@ fn check_count(count: usize) -> Answer<()> {
     Err(Problem::new(problem::BAD_BODY, detail))
 }
 
-fn atomic(amount: Decimal) -> Answer<u64> {
+fn atomic(amount: Decimal) -> AdminResult<u64> {
     let too_large = |_| Problem::new(problem::BAD_BODY, "an amount exceeds the supply");
     u64::try_from(amount.0).map_err(too_large)
 }

@@ -10,11 +10,11 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BanWorker, ImposeBan};
 use raftpool_ledger::view::LedgerView;
 
-use super::bans::network_of;
-use super::body::{Answer, Given, address_of, of_body};
+use super::bans::parse_network;
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::ban::{BanImposed, BanRequest};
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::naming;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
@@ -29,9 +29,9 @@ enum Target {
 pub(super) async fn ban(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<BanRequest>,
-) -> Answer<BanImposed> {
-    let request = of_body(body)?;
+    body: JsonBody<BanRequest>,
+) -> AdminResult<BanImposed> {
+    let request = parse_body(body)?;
     let is_panel = matches!(peer, Peer::Panel(_));
     let author = Author::new(request.author.clone(), &request.reason, peer)?;
     let target = Target::of(&admin, &request)?;
@@ -53,17 +53,17 @@ pub(super) async fn ban(
 }
 
 impl Target {
-    fn of(admin: &Admin, request: &BanRequest) -> Answer<Self> {
+    fn of(admin: &Admin, request: &BanRequest) -> AdminResult<Self> {
         let worker = request.worker.as_deref().map(str::trim);
         match (&request.address, worker, &request.network) {
             (Some(address), None | Some("*"), None) => {
-                Ok(Self::Broad(BanTarget::Address(address_of(admin, address)?)))
+                Ok(Self::Broad(BanTarget::Address(body_address(admin, address)?)))
             }
             (Some(address), Some(worker), None) => Ok(Self::Worker {
-                miner: address_of(admin, address)?,
+                miner: body_address(admin, address)?,
                 worker: naming::worker(worker)?,
             }),
-            (None, None, Some(network)) => Ok(Self::Broad(network_of(network)?)),
+            (None, None, Some(network)) => Ok(Self::Broad(parse_network(network)?)),
             _ => {
                 let detail = "specify either address, with or without worker, or network";
                 Err(Problem::new(problem::BAD_BODY, detail))

@@ -8,15 +8,15 @@ use raftpool_ledger::command::ChangeInvitation;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::users::credential_hash;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
-use super::users::role_of;
-use crate::accounts::name_of;
+use super::users::parse_role;
+use crate::accounts::canonical_name;
 use crate::dto::admin::Changed;
+use crate::dto::enums::ChangeKind;
 use crate::dto::invitation::{Invitation, InvitationCreated, Invitations, InviteRequest};
-use crate::dto::names::ChangeKind;
 use crate::dto::panel::UserRequest;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::reading::At;
 
@@ -28,9 +28,9 @@ pub(crate) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/invitations`
-async fn list(State(admin): State<Admin>, asked: Asked) -> Answer<At<Invitations>> {
+async fn list(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<Invitations>> {
     let now_ms = admin.now_ms();
-    let read = admin.reader.read(asked.min_index, move |view| {
+    let read = admin.reader.read(params.min_index, move |view| {
         let open = view.invitations(now_ms.max(view.time_ms()?))?;
         let items = open.into_iter().map(Invitation::from).collect();
         Ok(Invitations { items })
@@ -42,15 +42,15 @@ async fn list(State(admin): State<Admin>, asked: Asked) -> Answer<At<Invitations
 async fn create(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<InviteRequest>,
-) -> Answer<Json<InvitationCreated>> {
-    let request = of_body(body)?;
+    body: JsonBody<InviteRequest>,
+) -> AdminResult<Json<InvitationCreated>> {
+    let request = parse_body(body)?;
     let author = Author::new(String::new(), &request.reason, peer)?;
     let secret = hex::encode(admin.issuer.random());
     let body = Body::ChangeInvitation(ChangeInvitation {
-        name: name_of(&request.name)?,
+        name: canonical_name(&request.name)?,
         hash: credential_hash(&secret).to_vec(),
-        role: role_of(Some(&request.role))?.into(),
+        role: parse_role(Some(&request.role))?.into(),
         reason: request.reason,
     });
     let _turn = admin.turn().await?;
@@ -63,12 +63,12 @@ async fn create(
 async fn revoke(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<UserRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<UserRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ChangeInvitation(ChangeInvitation {
-        name: name_of(&request.name)?,
+        name: canonical_name(&request.name)?,
         reason: request.reason,
         ..ChangeInvitation::default()
     });

@@ -5,19 +5,19 @@ use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Miner};
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::dto::Page;
 use crate::dto::page::ROWS_MAX;
 use crate::dto::panel::{MinerFound, MinersFound};
-use crate::parameters::{Asked, Rows, takes};
+use crate::input::trimmed;
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::reading::At;
-use crate::typed::trimmed;
 
 /// Maximum number of miners scanned for one page of results.
-const LOOKED_AT_MAX: usize = 10_000;
+const SCANNED_MAX: usize = 10_000;
 
-takes! {
+query_params! {
     /// A page of a search for miners.
     MinersPage {
         /// An address, or a part of one.
@@ -32,13 +32,13 @@ takes! {
 /// `GET /admin/v1/miners?search=&after=&limit=`
 pub(super) async fn search(
     State(admin): State<Admin>,
-    asked: Asked<MinersPage>,
-) -> Answer<At<MinersFound>> {
-    let MinersPage { search, after, limit } = asked.by;
+    params: QueryParams<MinersPage>,
+) -> AdminResult<At<MinersFound>> {
+    let MinersPage { search, after, limit } = params.params;
     let typed = trimmed(search.as_deref().unwrap_or_default());
     let search = admin.issuer.canonical_address(typed);
     let search = search.unwrap_or_else(|_| typed.to_lowercase());
-    let found = admin.reader.read(asked.min_index, move |view| find(view, &search, after, limit));
+    let found = admin.reader.read(params.min_index, move |view| find(view, &search, after, limit));
     Ok(found.await?.map(|miners| MinersFound { miners }))
 }
 
@@ -52,21 +52,21 @@ fn find(
     // A term with the network prefix is the start of an address, so only that range is scanned.
     let start = parts.first().copied().filter(|part| part.contains(':'));
     let row = |miner: Miner| {
-        let terms = view.terms(&miner.address);
+        let terms = view.miner_settings(&miner.address);
         terms.map(|terms| MinerFound::new(miner, &terms))
     };
     if let Some(miner) = view.miner(search)? {
-        return Ok(Page::up_to(vec![row(miner)?], None));
+        return Ok(Page::with_cursor(vec![row(miner)?], None));
     }
     let mut after = after.max(start.map(str::to_owned));
     let mut items = Vec::new();
-    for _ in 0..LOOKED_AT_MAX / ROWS_MAX {
+    for _ in 0..SCANNED_MAX / ROWS_MAX {
         let mut miners = view.miners(after.as_deref(), ROWS_MAX)?;
         miners.retain(|miner| miner.address.starts_with(start.unwrap_or_default()));
         let is_last = miners.len() < ROWS_MAX;
         for miner in miners {
             if items.len() == limit {
-                return Ok(Page::up_to(items, after));
+                return Ok(Page::with_cursor(items, after));
             }
             after = Some(miner.address.clone());
             if parts.iter().all(|part| miner.address.contains(part)) {
@@ -74,8 +74,8 @@ fn find(
             }
         }
         if is_last {
-            return Ok(Page::up_to(items, None));
+            return Ok(Page::with_cursor(items, None));
         }
     }
-    Ok(Page::up_to(items, after))
+    Ok(Page::with_cursor(items, after))
 }

@@ -4,24 +4,27 @@ use axum::extract::State;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::SeriesQuery;
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::dto::panel::PoolOverview;
 use crate::dto::pool::Accounts;
 use crate::dto::series::Series;
 use crate::dto::worker::{OfflineAfter, last_day};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::reading::At;
 
 /// `GET /admin/v1/overview`
-pub(crate) async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PoolOverview>> {
+pub(crate) async fn show(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<PoolOverview>> {
     let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let active = admin.census.take(&admin.reader, offline).await?.value.active;
+    let active = admin.miner_stats.get(&admin.reader, offline).await?.value.active;
     let now_ms = admin.now_ms();
     let query = SeriesQuery { step: Step::Hour, ..last_day(now_ms) };
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             Ok(PoolOverview {
                 hashrate: view.totals()?.hashrate,
                 active,

@@ -10,21 +10,21 @@ use raftpool_ledger::command::{
     AbandonPayout, ApprovePayout, HoldAddress, RejectPayout, Scheme, SetMinerPreferences,
 };
 
-use super::body::{Answer, Given, address_in, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body, path_address};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
 use crate::dto::destination::PaymentDestination;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::payout::PaymentProof;
-use crate::dto::rules::{
+use crate::dto::payout_rules::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
     PreferencesRequest, Simulation,
 };
 use crate::dto::settings::scheme;
 use crate::dto::{Decimal, Page, PageBack};
-use crate::parameters::places::{Named, OfPayout};
+use crate::parameters::path_params::{OfPayout, PathParams};
 use crate::parameters::shared::ByName;
-use crate::parameters::{Asked, Rows, takes};
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::readers::payment_proof;
@@ -41,10 +41,10 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::ABANDON.path(), post(abandon))
         .route(paths::HOLDS.path(), get(holds).post(hold))
         .route(paths::MINER_TERMS.path(), get(miner))
-        .route(paths::SET_PREFERENCES.path(), post(prefer))
+        .route(paths::SET_PREFERENCES.path(), post(set_preferences))
 }
 
-takes! {
+query_params! {
     /// A page of payouts.
     HistoryPage {
         /// Go on before this payout: what `next_before` said.
@@ -57,14 +57,17 @@ takes! {
 }
 
 /// `GET /admin/v1/payouts?before=&limit=&payees=1`
-async fn history(State(admin): State<Admin>, asked: Asked<HistoryPage>) -> Answer<At<History>> {
-    let HistoryPage { before, limit, payees } = asked.by;
+async fn history(
+    State(admin): State<Admin>,
+    params: QueryParams<HistoryPage>,
+) -> AdminResult<At<History>> {
+    let HistoryPage { before, limit, payees } = params.params;
     let with_payees = payees.is_some_and(|wanted| wanted > 0);
     let source = admin.source().await;
     let stable_topoheight = admin.payouts.stable_topoheight().await;
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let payouts = view.payouts(before, limit + 1)?;
             let entry = |payout| HistoryEntry::new(payout, stable_topoheight, with_payees);
             let payouts = PageBack::new(payouts, limit, |payout| payout.id, entry);
@@ -76,38 +79,41 @@ async fn history(State(admin): State<Admin>, asked: Asked<HistoryPage>) -> Answe
 /// `GET /admin/v1/payouts/{id}/proof`
 async fn proof(
     State(admin): State<Admin>,
-    Named(id): Named<OfPayout>,
-    asked: Asked,
-) -> Answer<At<PaymentProof>> {
-    let found = admin.reader.read(asked.min_index, move |view| view.stored_payout(id)).await?;
+    PathParams(id): PathParams<OfPayout>,
+    params: QueryParams,
+) -> AdminResult<At<PaymentProof>> {
+    let found = admin.reader.read(params.min_index, move |view| view.stored_payout(id)).await?;
     payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
 }
 
 /// `GET /admin/v1/payouts/simulation`
-async fn simulation(State(admin): State<Admin>, asked: Asked) -> Answer<At<Simulation>> {
+async fn simulation(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Simulation>> {
     let simulated = admin.payouts.simulate().await;
     let simulated = simulated.map_err(|error| Problem::new(problem::NOT_SIMULATED, error))?;
-    admin.reader.read(asked.min_index, move |_| Ok(simulated)).await
+    admin.reader.read(params.min_index, move |_| Ok(simulated)).await
 }
 
 /// `POST /admin/v1/payouts/approve`
 async fn approve(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DecisionRequest>,
-) -> Answer<Changed> {
-    let make = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
-    approve_or_reject(&admin, peer, body, ChangeKind::PayoutApproved, make).await
+    body: JsonBody<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
+    approve_or_reject(&admin, peer, body, ChangeKind::PayoutApproved, build).await
 }
 
 /// `POST /admin/v1/payouts/reject`
 async fn reject(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DecisionRequest>,
-) -> Answer<Changed> {
-    let make = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
-    approve_or_reject(&admin, peer, body, ChangeKind::PayoutRejected, make).await
+    body: JsonBody<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
+    approve_or_reject(&admin, peer, body, ChangeKind::PayoutRejected, build).await
 }
 
 /// Shared handler for both decisions. `build` creates the command from the payout ID and the
@@ -115,28 +121,28 @@ async fn reject(
 async fn approve_or_reject(
     admin: &Admin,
     peer: Peer,
-    body: Given<DecisionRequest>,
+    body: JsonBody<DecisionRequest>,
     change: ChangeKind,
-    make: impl FnOnce(u64, String) -> Body,
-) -> Answer<Changed> {
-    let DecisionRequest { author, reason, payout_id } = of_body(body)?;
+    build: impl FnOnce(u64, String) -> Body,
+) -> AdminResult<Changed> {
+    let DecisionRequest { author, reason, payout_id } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
-    decide(admin, &author, change, payout_id, make(payout_id, reason)).await
+    decide(admin, &author, change, payout_id, build(payout_id, reason)).await
 }
 
 /// `POST /admin/v1/payouts/abandon`
 async fn abandon(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<AbandonRequest>,
-) -> Answer<Changed> {
-    let AbandonRequest { author, reason, payout_id, is_forced } = of_body(body)?;
+    body: JsonBody<AbandonRequest>,
+) -> AdminResult<Changed> {
+    let AbandonRequest { author, reason, payout_id, is_forced } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     if is_forced {
         let (name, uid) = (&author.name, author.uid);
         tracing::warn!(author = name, uid, payout_id, "force-cancelling a payout");
     } else {
-        check_nonce_gone(&admin, payout_id)?;
+        check_nonce_used(&admin, payout_id)?;
     }
     // When forced, the nonce may still be unused. The next payout checks and reuses it if so, which
     // ensures that at most one of the two executes.
@@ -146,7 +152,7 @@ async fn abandon(
 
 /// A signed payout may be abandoned only if the leader has observed on the chain that another
 /// transaction superseded it.
-fn check_nonce_gone(admin: &Admin, payout_id: u64) -> Answer<()> {
+fn check_nonce_used(admin: &Admin, payout_id: u64) -> AdminResult<()> {
     let detail = match admin.payouts.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),
         Some(_) if !admin.coin_id.is_default() => format!(
@@ -182,19 +188,19 @@ async fn decide(
     change: ChangeKind,
     payout_id: u64,
     body: Body,
-) -> Answer<Changed> {
+) -> AdminResult<Changed> {
     let _turn = admin.turn().await?;
     let changed = admin.propose(author, change, body).await?;
     Ok(Changed { payout_id: Some(payout_id), ..changed })
 }
 
 /// `GET /admin/v1/holds?after=&limit=`
-async fn holds(State(admin): State<Admin>, asked: Asked<ByName>) -> Answer<At<Holds>> {
-    let ByName { after, limit } = asked.by;
+async fn holds(State(admin): State<Admin>, params: QueryParams<ByName>) -> AdminResult<At<Holds>> {
+    let ByName { after, limit } = params.params;
     let source = admin.source().await;
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let holds = view.holds(after.as_deref(), limit + 1)?;
             let holds = Page::new(holds, limit, |hold| hold.miner.clone(), Hold::from);
             Ok(Holds { source, holds })
@@ -206,11 +212,11 @@ async fn holds(State(admin): State<Admin>, asked: Asked<ByName>) -> Answer<At<Ho
 async fn hold(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<HoldRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<HoldRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let miner = address_of(&admin, &request.address)?;
+    let miner = body_address(&admin, &request.address)?;
     let change = match request.is_held {
         true => ChangeKind::AddressHeld,
         false => ChangeKind::AddressNotHeld,
@@ -224,18 +230,18 @@ async fn hold(
 /// `GET /admin/v1/miners/{address}`
 async fn miner(
     State(admin): State<Admin>,
-    asked: Asked,
+    params: QueryParams,
     path: Result<Path<String>, PathRejection>,
-) -> Answer<At<MinerTerms>> {
-    let address = address_in(&admin, path)?;
+) -> AdminResult<At<MinerTerms>> {
+    let address = path_address(&admin, path)?;
     let unknown = format!("{address} has no accepted shares on this pool");
     let source = admin.source().await;
     let (accounts, now_ms) = (admin.accounts.clone(), admin.now_ms());
-    let found = admin.reader.read(asked.min_index, move |view| {
+    let found = admin.reader.read(params.min_index, move |view| {
         let Some(miner) = view.miner(&address)? else {
             return Ok(None);
         };
-        let terms = view.terms(&address)?;
+        let terms = view.miner_settings(&address)?;
         let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
         Ok(Some(MinerTerms::new(source, miner, terms, destination)))
     });
@@ -243,14 +249,14 @@ async fn miner(
 }
 
 /// `POST /admin/v1/miners/preferences`
-async fn prefer(
+async fn set_preferences(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PreferencesRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<PreferencesRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let miner = address_of(&admin, &request.address)?;
+    let miner = body_address(&admin, &request.address)?;
     let Decimal(threshold) = request.payout_threshold_atomic;
     let payout_threshold_atomic = u64::try_from(threshold).map_err(|_| {
         let detail = format!("payout_threshold_atomic: {threshold} exceeds the maximum amount");

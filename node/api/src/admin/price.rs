@@ -5,14 +5,14 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{self, PriceAction, SetPrice};
-use raftpool_ledger::price::{JUMP_PERCENT_MAX, is_jump, price_text};
+use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
@@ -22,13 +22,13 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/price`
-async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PriceStatus>> {
+async fn show(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<PriceStatus>> {
     // Catch up with the leader, if there is one.
     admin.source().await;
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let prices = view.prices()?;
             Ok(PriceStatus {
                 current: view.current_price(now_ms)?.map(Price::from),
@@ -44,9 +44,9 @@ async fn show(State(admin): State<Admin>, asked: Asked) -> Answer<At<PriceStatus
 async fn change(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PriceRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<PriceRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let confirmation = match peer {
         Peer::Socket { .. } => "repeat the command with --confirm",
         Peer::Panel(_) => "confirm it",
@@ -79,7 +79,11 @@ async fn change(
 }
 
 /// Sales cannot be undone, so a mistyped price must not take effect for even a moment.
-async fn check_plausible(admin: &Admin, price: command::Price, confirmation: &str) -> Answer<()> {
+async fn check_plausible(
+    admin: &Admin,
+    price: command::Price,
+    confirmation: &str,
+) -> AdminResult<()> {
     let (currency, now_ms) = (price.currency.clone(), price.set_at_ms);
     let reader = &admin.reader;
     let read = reader.read(None, move |view| view.reference_price(&currency, now_ms));
@@ -96,8 +100,8 @@ async fn check_plausible(admin: &Admin, price: command::Price, confirmation: &st
     let detail = format!(
         "cannot set the price: {} {problem} the last known price, {}; gateways buy balances at this \
          price, so check it, and then {confirmation}",
-        price_text(&price),
-        price_text(&reference),
+        format_price(&price),
+        format_price(&reference),
     );
-    Err(Problem::new(problem::BAD_BODY, detail).about("is_confirmed"))
+    Err(Problem::new(problem::BAD_BODY, detail).with_parameter("is_confirmed"))
 }

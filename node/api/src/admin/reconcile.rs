@@ -6,42 +6,45 @@ use axum::{Extension, Router};
 use raftpool_ledger::command::ReconcilePayouts;
 use raftpool_ledger::command::command::Body;
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::reconcile::{ReconcileRequest, Reconciliation, StatedTransfer};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
-use crate::payouts::Finding;
+use crate::payouts::ReconciliationReport;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
 pub(super) fn router() -> Router<Admin> {
-    Router::new().route(paths::RECONCILIATION.path(), get(look).post(reconcile))
+    Router::new().route(paths::RECONCILIATION.path(), get(preview).post(reconcile))
 }
 
 /// `GET /admin/v1/payouts/reconciliation`
-async fn look(State(admin): State<Admin>, asked: Asked) -> Answer<At<Reconciliation>> {
-    let found = find(&admin, Vec::new(), Vec::new()).await?;
+async fn preview(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Reconciliation>> {
+    let found = compare_with_chain(&admin, Vec::new(), Vec::new()).await?;
     let read = move |view: &raftpool_ledger::view::LedgerView<'_>| Reconciliation::new(view, found);
-    admin.reader.read(asked.min_index, read).await
+    admin.reader.read(params.min_index, read).await
 }
 
 /// `POST /admin/v1/payouts/reconciliation`
 async fn reconcile(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ReconcileRequest>,
-) -> Answer<Changed> {
-    let ReconcileRequest { author, reason, mut paid, write_off } = of_body(body)?;
+    body: JsonBody<ReconcileRequest>,
+) -> AdminResult<Changed> {
+    let ReconcileRequest { author, reason, mut paid, write_off } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     for transfer in &mut paid {
-        transfer.address = address_of(&admin, &transfer.address)?;
+        transfer.address = body_address(&admin, &transfer.address)?;
     }
     // Compare again, because the chain has advanced since the operator's preview.
-    let mut found = find(&admin, paid, write_off).await?;
+    let mut found = compare_with_chain(&admin, paid, write_off).await?;
     found.problems.append(&mut found.payee_problems);
     if !found.problems.is_empty() {
         let detail = format!("{}; nothing has changed", found.problems.join("; "));
@@ -63,7 +66,11 @@ async fn reconcile(
     changed.ok_or_else(|| Problem::new(problem::NOT_RECONCILED, "nothing was proposed".to_owned()))
 }
 
-async fn find(admin: &Admin, paid: Vec<StatedTransfer>, write_off: Vec<String>) -> Answer<Finding> {
+async fn compare_with_chain(
+    admin: &Admin,
+    paid: Vec<StatedTransfer>,
+    write_off: Vec<String>,
+) -> AdminResult<ReconciliationReport> {
     let found = admin.payouts.reconciliation(paid, write_off).await;
     found.map_err(|error| Problem::new(problem::NOT_RECONCILED, error))
 }

@@ -8,7 +8,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::compose;
 use raftpool_ledger::users::RESEALED_MAX;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::accounts::{Accounts, key_missing};
 use crate::dto::panel::{ResealRequest, ResealStep};
@@ -19,7 +19,7 @@ use crate::proposing;
 const USERS_MAX: usize = 100;
 
 /// Returns the accounts service, provided that this node has the correct sealing key.
-pub(super) async fn sealer(admin: &Admin) -> Answer<Accounts> {
+pub(super) async fn sealing_accounts(admin: &Admin) -> AdminResult<Accounts> {
     let detail = "accounts are disabled on this node; set `accounts.key_file`";
     let accounts = admin.accounts.clone();
     let accounts = accounts.ok_or_else(|| Problem::new(problem::ACCOUNTS_OFF, detail))?;
@@ -32,21 +32,21 @@ pub(super) async fn sealer(admin: &Admin) -> Answer<Accounts> {
 pub(super) async fn step(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ResealRequest>,
-) -> Answer<axum::Json<ResealStep>> {
-    let ResealRequest { author, after } = of_body(body)?;
+    body: JsonBody<ResealRequest>,
+) -> AdminResult<axum::Json<ResealStep>> {
+    let ResealRequest { author, after } = parse_body(body)?;
     let author = Author::without_reason(author, peer)?;
     admin.catch_up().await?;
-    let (accounts, issuer) = (sealer(&admin).await?, admin.issuer.clone());
+    let (accounts, issuer) = (sealing_accounts(&admin).await?, admin.issuer.clone());
     let key_id = accounts.sealing_id();
     let read = admin.reader.read(None, move |view| {
         let (mut values, mut next_after) = (Vec::new(), None);
         for user in view.users("", after.as_deref(), USERS_MAX)? {
-            let own = accounts.resealed(view, &user, &*issuer)?;
-            if values.len() + own.len() > RESEALED_MAX / 2 {
+            let user_values = accounts.resealed(view, &user, &*issuer)?;
+            if values.len() + user_values.len() > RESEALED_MAX / 2 {
                 break;
             }
-            values.extend(own);
+            values.extend(user_values);
             next_after = Some(user.name);
         }
         Ok((values, next_after))
@@ -60,7 +60,7 @@ pub(super) async fn step(
         tracing::info!(author = author.name, key_id, resealed, index, "secrets re-encrypted");
     }
     let totals = admin.reader.read(None, |view| view.user_totals()).await?;
-    let others = totals.value.sealing_keys.into_iter();
-    let left = others.filter_map(|(id, count)| (id != key_id).then_some(count));
+    let counts_by_key = totals.value.sealing_keys.into_iter();
+    let left = counts_by_key.filter_map(|(id, count)| (id != key_id).then_some(count));
     Ok(axum::Json(ResealStep { key_id, resealed, left: left.sum(), next_after }))
 }

@@ -9,9 +9,9 @@ use raftpool_ledger::sales::{are_terms_worse, highest_charge_bps};
 use raftpool_ledger::settings::{SCHEMES, fee_bps};
 use raftpool_ledger::view::scheme_name;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Peer};
-use super::settings::whole;
+use super::settings::complete_settings;
 use crate::dto::finance::{ReviewRequest, SettingError, SettingsReview};
 use crate::reading::At;
 
@@ -25,11 +25,11 @@ const JUMP_BPS: u32 = 200;
 pub(super) async fn review(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ReviewRequest>,
-) -> Answer<At<SettingsReview>> {
-    let request: ReviewRequest = of_body(body)?;
-    let present = admin.settings(None).await?.value.unwrap_or_default();
-    let wanted = whole(&admin, request.settings, Some(&present))?;
+    body: JsonBody<ReviewRequest>,
+) -> AdminResult<At<SettingsReview>> {
+    let request: ReviewRequest = parse_body(body)?;
+    let current = admin.settings(None).await?.value.unwrap_or_default();
+    let proposed = complete_settings(&admin, request.settings, Some(&current))?;
     let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel(_)), admin.now_ms());
     let coin = admin.coin_id.field();
     admin
@@ -37,17 +37,17 @@ pub(super) async fn review(
         .read(None, move |view| {
             let mut approvers = view.operators()?;
             approvers.retain(|it| it.role() >= Role::Cashier && it.state() == UserState::Active);
-            let mut warnings = fee_warnings(&present, &wanted);
-            warnings.extend(sale_warnings(&present, &wanted));
-            if wanted.payout_two_approvals && approvers.len() < 2 {
+            let mut warnings = fee_warnings(&current, &proposed);
+            warnings.extend(sale_warnings(&current, &proposed));
+            if proposed.payout_two_approvals && approvers.len() < 2 {
                 warnings.push(format!(
                     "two approvals are required, but the number of active cashiers and owners is \
                      {}; the admin panel alone cannot approve a payout",
                     approvers.len()
                 ));
             }
-            let recipients = &wanted.fee_recipients_bps;
-            if !recipients.is_empty() && *recipients != present.fee_recipients_bps {
+            let recipients = &proposed.fee_recipients_bps;
+            if !recipients.is_empty() && *recipients != current.fee_recipients_bps {
                 warnings.push(format!(
                     "the new fee recipients also receive the fees collected so far ({}), possibly \
                      immediately",
@@ -55,13 +55,13 @@ pub(super) async fn review(
                 ));
             }
             let body = Body::ChangeSettings(ChangeSettings {
-                settings: Some(wanted),
+                settings: Some(proposed),
                 reason: "review".into(),
                 replaces: None,
             });
-            let restriction = view.panel_restriction(&present, &body)?;
+            let restriction = view.panel_restriction(&current, &body)?;
             let command = Command { coin, ..compose("review", now_ms, body) };
-            let rejection = view.refusal_of(&command)?;
+            let rejection = view.preview_rejection(&command)?;
             let is_restricted = rejection.is_none();
             let rejection = rejection.or(restriction.filter(|_| is_in_panel));
             let errors = Vec::from_iter(rejection.map(|it| SettingError::new(it, is_restricted)));
@@ -70,9 +70,9 @@ pub(super) async fn review(
         .await
 }
 
-fn fee_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
+fn fee_warnings(current: &Settings, proposed: &Settings) -> Vec<String> {
     let warning = |scheme| {
-        let (before, after) = (fee_bps(present, scheme), fee_bps(wanted, scheme));
+        let (before, after) = (fee_bps(current, scheme), fee_bps(proposed, scheme));
         let is_jump = after >= (before * JUMP_FACTOR).max(before + JUMP_BPS);
         let is_implausible = after > before && (is_jump || after > USUAL_FEE_BPS_MAX);
         is_implausible.then(|| {
@@ -87,8 +87,8 @@ fn fee_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
     SCHEMES.into_iter().filter_map(warning).collect()
 }
 
-fn sale_warnings(present: &Settings, wanted: &Settings) -> Vec<String> {
-    let [before, after] = [present, wanted].map(|it| *it.gateway.clone().unwrap_or_default());
+fn sale_warnings(current: &Settings, proposed: &Settings) -> Vec<String> {
+    let [before, after] = [current, proposed].map(|it| *it.gateway.clone().unwrap_or_default());
     let mut warnings = Vec::new();
     if after.providers.is_empty() || after == before {
         return warnings;
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn harsh_and_worse_terms_of_sales_are_warned_of() {
+    fn warns_about_high_sale_fees_and_worse_terms() {
         let usual = raftpool_ledger::testing::sample_gateway();
         let with = |spread_bps, fee_bps, fee_minor| {
             let mut terms = Box::new(usual.clone());
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_steep_rise_or_a_rise_above_ten_percent_is_implausible() {
+    fn warns_only_if_fee_rises_steeply_or_above_ten_percent() {
         let with = |pplns_fee_bps| Settings { pplns_fee_bps, ..Settings::default() };
         let warnings = |before, after| fee_warnings(&with(before), &with(after));
         assert!(warnings(90, 9_000)[0].contains("PPLNS fee rises from 0.90% to 90.00%"));

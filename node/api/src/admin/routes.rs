@@ -11,38 +11,38 @@ use raftpool_ledger::SECURITY_VERSION;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
-use super::settings::{self, Client};
+use super::settings::{self, SettingsClient};
 use super::{
-    backups, bans, books, distribution, drain, finance, forecast, funds, import, impose, members,
+    backups, bans, distribution, drain, finance, forecast, funds, import, impose, ledger, members,
     miners, payouts, price, reconcile, strays, tokens, users, workers,
 };
 use crate::coins::Unserved;
 use crate::dto::PageBack;
 use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
-use crate::dto::change::ChangeByHand;
+use crate::dto::audit::ChangeByHand;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::coin::CoinList;
-use crate::dto::names::ChangeKind;
-use crate::parameters::{Asked, Rows, takes};
+use crate::dto::enums::ChangeKind;
+use crate::input::shorten;
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::shorten;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
 pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// Maximum number of audit log entries scanned for one page of search results.
-const CHANGES_LOOKED_AT_MAX: usize = 5_000;
+const CHANGES_SCANNED_MAX: usize = 5_000;
 
 /// Returns one coin's router for the admin socket.
 pub(super) fn router(admin: Admin) -> Router {
     resources()
         .fallback(unknown_path)
-        .method_not_allowed_fallback(wrong_method)
+        .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(admin)
 }
@@ -59,8 +59,8 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::RELEASE.path(), post(release))
         .route(paths::SETTINGS.path(), get(settings::show).post(settings::change))
         .route(paths::FORECAST.path(), post(forecast::forecast))
-        .route(paths::EXPORT.path(), get(books::export_all))
-        .route(paths::ACCOUNTS.path(), get(books::accounts))
+        .route(paths::EXPORT.path(), get(ledger::export_all))
+        .route(paths::ACCOUNTS.path(), get(ledger::accounts))
         .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
         .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
         .route(paths::MOVE_WALLET.path(), post(super::wallet::move_wallet))
@@ -70,7 +70,7 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::BANS.path(), get(bans::list).post(impose::ban))
         .route(paths::LIFT_BAN.path(), post(bans::lift))
         .route(paths::STRAY_BLOCKS.path(), get(strays::list))
-        .route(paths::BLOCK_SIMULATION.path(), get(books::simulate_block))
+        .route(paths::BLOCK_SIMULATION.path(), get(ledger::simulate_block))
         .route(paths::ACKNOWLEDGE_BLOCK.path(), post(strays::acknowledge))
         .route(paths::CONFIRM_BLOCK.path(), post(strays::confirm))
         .route(paths::DISCARD_BLOCK.path(), post(strays::discard))
@@ -96,12 +96,16 @@ pub(crate) fn resources() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/coins`
-async fn coins(State(admin): State<Admin>, asked: Asked) -> Answer<At<CoinList>> {
-    admin.coins.list(&admin.reader, asked.min_index).await
+async fn coins(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<CoinList>> {
+    admin.coins.list(&admin.reader, params.min_index).await
 }
 
 /// `GET /admin/v1/status`
-async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Answer<At<Status>> {
+async fn status(
+    State(admin): State<Admin>,
+    client: SettingsClient,
+    params: QueryParams,
+) -> AdminResult<At<Status>> {
     let source = admin.source().await;
     let nonce = admin.payouts.nonce();
     // Only the leader knows why a payout is stalled.
@@ -109,18 +113,18 @@ async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Ans
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let mut status = Status::read(view, source, nonce, leader)?;
-            client.spare(&mut status.settings);
+            client.omit_unsupported(&mut status.settings);
             for change in &mut status.changes {
-                client.spare(&mut change.settings);
+                client.omit_unsupported(&mut change.settings);
             }
             Ok(status)
         })
         .await
 }
 
-takes! {
+query_params! {
     /// A page of changes.
     ChangesPage {
         /// Only those whose author, kind, subject and reason have all of these words.
@@ -137,21 +141,21 @@ takes! {
 /// Returns the audit log, newest first. A settings change includes the complete settings.
 async fn changes(
     State(admin): State<Admin>,
-    client: Client,
-    asked: Asked<ChangesPage>,
-) -> Answer<At<PageBack<ChangeByHand>>> {
-    let ChangesPage { search, before, limit } = asked.by;
+    client: SettingsClient,
+    params: QueryParams<ChangesPage>,
+) -> AdminResult<At<PageBack<ChangeByHand>>> {
+    let ChangesPage { search, before, limit } = params.params;
     let search = search.unwrap_or_default();
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let read = |before, limit| view.audits(before, limit);
             // All rows of a command stay on the same page, because they share its log index.
-            let page = PageBack::some(before, limit, CHANGES_LOOKED_AT_MAX, read, |audit| {
+            let page = PageBack::filtered(before, limit, CHANGES_SCANNED_MAX, read, |audit| {
                 let mut rows = ChangeByHand::rows(view, audit)?;
-                rows.retain(|row| row.has_words(&search));
+                rows.retain(|row| row.matches_search(&search));
                 for row in &mut rows {
-                    client.spare(&mut row.settings);
+                    client.omit_unsupported(&mut row.settings);
                 }
                 Ok((!rows.is_empty()).then_some(rows))
             })?;
@@ -167,8 +171,8 @@ async fn changes(
 async fn pause(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PauseRequest>,
-) -> Answer<Changed> {
+    body: JsonBody<PauseRequest>,
+) -> AdminResult<Changed> {
     set_paused(&admin, peer, body, true).await
 }
 
@@ -176,18 +180,18 @@ async fn pause(
 async fn resume(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PauseRequest>,
-) -> Answer<Changed> {
+    body: JsonBody<PauseRequest>,
+) -> AdminResult<Changed> {
     set_paused(&admin, peer, body, false).await
 }
 
 async fn set_paused(
     admin: &Admin,
     peer: Peer,
-    body: Given<PauseRequest>,
+    body: JsonBody<PauseRequest>,
     paused: bool,
-) -> Answer<Changed> {
-    let PauseRequest { author, reason } = of_body(body)?;
+) -> AdminResult<Changed> {
+    let PauseRequest { author, reason } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let name = match paused {
         true => ChangeKind::PayoutsPaused,
@@ -202,9 +206,9 @@ async fn set_paused(
 async fn release(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ReleaseRequest>,
-) -> Answer<Changed> {
-    let ReleaseRequest { author, reason, payout_id } = of_body(body)?;
+    body: JsonBody<ReleaseRequest>,
+) -> AdminResult<Changed> {
+    let ReleaseRequest { author, reason, payout_id } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     let payout_id = match payout_id {
@@ -239,7 +243,7 @@ async fn unknown_path(
 }
 
 /// Fallback for unsupported methods on a known path.
-pub(crate) async fn wrong_method(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
+pub(crate) async fn method_not_allowed(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
     Problem::new(problem::WRONG_METHOD, format!("method {method} is not allowed for {path}"))
 }

@@ -8,9 +8,9 @@ use raftpool_ledger::command::{
     Account, ApproveSale, RecordSale, ResolveSale, SaleState, SettleRefund,
 };
 use raftpool_ledger::sales::parse_fiat;
-use raftpool_ledger::view::account_of_name;
+use raftpool_ledger::view::account_by_name;
 
-use super::body::{Answer, Given, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use super::gateways::propose;
 use super::sales_export;
@@ -19,11 +19,11 @@ use crate::dto::admin::Changed;
 use crate::dto::gateway::{
     RefundSettlement, SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage,
 };
-use crate::parameters::{Asked, Rows, takes};
+use crate::input::{shorten, trimmed};
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::{shorten, trimmed};
 
 pub(super) fn router() -> Router<Admin> {
     Router::new()
@@ -36,7 +36,7 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::RECORD_SALE.path(), post(record))
 }
 
-takes! {
+query_params! {
     /// A page of sales.
     SalesQuery {
         /// Return only the sales of this address.
@@ -49,12 +49,15 @@ takes! {
 }
 
 /// `GET /admin/v1/sales?address=&before=&limit=`
-async fn list(State(admin): State<Admin>, asked: Asked<SalesQuery>) -> Answer<At<SalesPage>> {
-    let SalesQuery { address, before, limit } = asked.by;
-    let miner = address.map(|typed| address_of(&admin, &typed)).transpose()?;
+async fn list(
+    State(admin): State<Admin>,
+    params: QueryParams<SalesQuery>,
+) -> AdminResult<At<SalesPage>> {
+    let SalesQuery { address, before, limit } = params.params;
+    let miner = address.map(|input| body_address(&admin, &input)).transpose()?;
     // Catch up with the leader, if there is one.
     admin.source().await;
-    let read = admin.reader.read(asked.min_index, move |view| {
+    let read = admin.reader.read(params.min_index, move |view| {
         let sales = match &miner {
             Some(miner) => view.miner_sales(miner, before, limit + 1)?,
             None => view.sales(before, limit + 1)?,
@@ -70,9 +73,9 @@ async fn list(State(admin): State<Admin>, asked: Asked<SalesQuery>) -> Answer<At
 async fn approve(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<SaleDecision>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<SaleDecision>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ApproveSale(ApproveSale { sale_id: request.sale_id, reason: request.reason });
     propose(&admin, &author, body).await
@@ -82,9 +85,9 @@ async fn approve(
 async fn reject(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<SaleDecision>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<SaleDecision>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ResolveSale(ResolveSale {
         sale_id: request.sale_id,
@@ -100,9 +103,9 @@ async fn reject(
 async fn resolve(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<SaleResolution>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<SaleResolution>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ResolveSale(ResolveSale {
         sale_id: request.sale_id,
@@ -118,13 +121,13 @@ async fn resolve(
 async fn settle(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<RefundSettlement>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<RefundSettlement>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let source = match &request.from {
         None => Account::Unspecified,
-        Some(name) => account_of_name(name).ok_or_else(|| {
+        Some(name) => account_by_name(name).ok_or_else(|| {
             let detail = format!("from: unknown account \"{}\"", shorten(name));
             Problem::new(problem::BAD_BODY, detail)
         })?,
@@ -136,7 +139,7 @@ async fn settle(
     let sale = found.await?.or_not_found(missing)?.value;
     let body = Body::SettleRefund(SettleRefund {
         sale_id,
-        amount_minor: minor("amount", &request.amount, &sale.currency)?,
+        amount_minor: parse_minor_units("amount", &request.amount, &sale.currency)?,
         source: source.into(),
         reason: request.reason,
     });
@@ -147,16 +150,16 @@ async fn settle(
 async fn record(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<SaleRecord>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<SaleRecord>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let currency = trimmed(&request.currency).to_ascii_uppercase();
-    let net_minor = minor("net", &request.net, &currency)?;
+    let net_minor = parse_minor_units("net", &request.net, &currency)?;
     let body = Body::RecordSale(RecordSale {
         provider: request.provider.known("provider")?.into(),
         key: trimmed(&request.key).to_owned(),
-        miner: address_of(&admin, &request.address)?,
+        miner: body_address(&admin, &request.address)?,
         currency,
         net_minor,
         provider_id: trimmed(&request.provider_id).to_owned(),
@@ -168,8 +171,8 @@ async fn record(
     propose(&admin, &author, body).await
 }
 
-fn minor(field: &str, typed: &str, currency: &str) -> Answer<u64> {
-    parse_fiat(trimmed(typed), currency).ok_or_else(|| {
+fn parse_minor_units(field: &str, input: &str, currency: &str) -> AdminResult<u64> {
+    parse_fiat(trimmed(input), currency).ok_or_else(|| {
         let expected = "an amount with the currency's decimals, such as 12.34";
         Problem::new(problem::BAD_BODY, format!("{field}: expected {expected}"))
     })

@@ -13,13 +13,13 @@ use raftpool_ledger::command::SaleState;
 use raftpool_ledger::price::format_nano;
 use raftpool_ledger::sales::{Refund, Sale, fiat_value, provider_name};
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::dto::gateway::SalesExport;
-use crate::parameters::{Asked, takes};
+use crate::input::trimmed;
+use crate::parameters::{QueryParams, query_params};
 use crate::problem::{self, INDEX_HEADER, Problem};
-use crate::spreadsheet::TableWriter;
-use crate::typed::trimmed;
+use crate::spreadsheet::CsvWriter;
 
 /// Maximum number of sales that one request reads.
 const SALES_READ_MAX: usize = 2_000;
@@ -43,7 +43,7 @@ const HEADER: [&str; 16] = [
     "key",
 ];
 
-takes! {
+query_params! {
     /// A part of the export.
     ExportQuery {
         /// The month in UTC, such as 2026-11; defaults to the current month.
@@ -56,17 +56,17 @@ takes! {
 /// `GET /admin/v1/sales/export?month=&before=`
 pub(super) async fn export(
     State(admin): State<Admin>,
-    asked: Asked<ExportQuery>,
-) -> Answer<impl IntoResponse> {
-    let ExportQuery { month, before } = asked.by;
+    params: QueryParams<ExportQuery>,
+) -> AdminResult<impl IntoResponse> {
+    let ExportQuery { month, before } = params.params;
     let month = match month {
-        Some(typed) => month_of(&typed)?,
+        Some(input) => parse_month(&input)?,
         None => time(admin.now_ms()).chars().take("2026-11".len()).collect(),
     };
     let coin = admin.currency()?;
     // Catch up with the leader, if there is one.
     admin.source().await;
-    let read = admin.reader.read(asked.min_index, move |view| view.sales(before, SALES_READ_MAX));
+    let read = admin.reader.read(params.min_index, move |view| view.sales(before, SALES_READ_MAX));
     let read = read.await?;
     let csv = table(&read.value, &month, coin, before.is_none()).map_err(|error| {
         let detail = format!("cannot write the export: {error}");
@@ -86,7 +86,7 @@ fn table(
     coin: Currency,
     has_header: bool,
 ) -> Result<String, csv::Error> {
-    let mut table = TableWriter::new(Vec::new());
+    let mut table = CsvWriter::new(Vec::new());
     if has_header {
         table.write_record(HEADER)?;
     }
@@ -162,8 +162,8 @@ fn time(at_ms: u64) -> String {
     time.unwrap_or(Timestamp::MAX).to_string()
 }
 
-fn month_of(typed: &str) -> Answer<String> {
-    let month = trimmed(typed)
+fn parse_month(input: &str) -> AdminResult<String> {
+    let month = trimmed(input)
         .split_once(['-', '/'])
         .and_then(|(year, month)| Some((year.parse::<u16>().ok()?, month.parse::<u8>().ok()?)));
     match month {

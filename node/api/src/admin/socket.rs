@@ -58,17 +58,17 @@ pub(super) struct Socket {
 
 impl Socket {
     pub(super) async fn bind(path: &Path) -> Result<Self, AdminError> {
-        check_place(path)?;
+        check_path(path)?;
         remove_stale(path).await?;
         let listener = UnixListener::bind(path)
             .map_err(|source| AdminError::Listen { path: path.into(), source })?;
-        let owner_id =
-            protect(path).map_err(|source| AdminError::Protect { path: path.into(), source })?;
+        let owner_id = restrict_to_owner(path)
+            .map_err(|source| AdminError::Protect { path: path.into(), source })?;
         Ok(Self { listener, owner_id })
     }
 }
 
-fn check_place(path: &Path) -> Result<(), AdminError> {
+fn check_path(path: &Path) -> Result<(), AdminError> {
     let directory = match path.parent() {
         Some(parent) if parent != Path::new("") => parent,
         _ => Path::new("."),
@@ -105,7 +105,7 @@ async fn remove_stale(path: &Path) -> Result<(), AdminError> {
     }
 }
 
-fn protect(path: &Path) -> io::Result<u32> {
+fn restrict_to_owner(path: &Path) -> io::Result<u32> {
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(MODE))?;
     Ok(std::fs::symlink_metadata(path)?.uid())
 }

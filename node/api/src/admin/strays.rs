@@ -6,26 +6,29 @@ use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::Changed;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
+use crate::input::shorten;
 use crate::number::parse_hash;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::shorten;
 
 /// `GET /admin/v1/blocks/stray`
-pub(super) async fn list(State(admin): State<Admin>, asked: Asked) -> Answer<At<StrayBlocks>> {
+pub(super) async fn list(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<StrayBlocks>> {
     let source = admin.source().await;
-    let looked_up_to = admin.payouts.looked_up_to();
+    let scanned_up_to = admin.payouts.scanned_topoheight();
     let stable_topoheight = admin.payouts.stable_topoheight().await;
     admin
         .reader
-        .read(asked.min_index, move |view| {
-            StrayBlocks::read(view, source, looked_up_to, stable_topoheight)
+        .read(params.min_index, move |view| {
+            StrayBlocks::read(view, source, scanned_up_to, stable_topoheight)
         })
         .await
 }
@@ -34,9 +37,9 @@ pub(super) async fn list(State(admin): State<Admin>, asked: Asked) -> Answer<At<
 pub(super) async fn acknowledge(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<AcknowledgeRequest>,
-) -> Answer<Changed> {
-    let AcknowledgeRequest { author, reason, hash } = of_body(body)?;
+    body: JsonBody<AcknowledgeRequest>,
+) -> AdminResult<Changed> {
+    let AcknowledgeRequest { author, reason, hash } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let hash = read_hash(&hash)?;
     let _turn = admin.turn().await?;
@@ -50,9 +53,9 @@ pub(super) async fn acknowledge(
 pub(super) async fn discard(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<AcknowledgeRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<AcknowledgeRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let hash = read_hash(&request.hash)?;
     let _turn = admin.turn().await?;
@@ -72,17 +75,17 @@ pub(super) async fn discard(
 pub(super) async fn confirm(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ConfirmRequest>,
-) -> Answer<Changed> {
-    let ConfirmRequest { author, reason, hash, amount_atomic } = of_body(body)?;
+    body: JsonBody<ConfirmRequest>,
+) -> AdminResult<Changed> {
+    let ConfirmRequest { author, reason, hash, amount_atomic } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let hash = read_hash(&hash)?;
     let _turn = admin.turn().await?;
-    let refused = |detail: String| {
+    let rejected = |detail: String| {
         let detail = format!("{detail}; nothing has changed");
         Problem::new(problem::BLOCK_NOT_CONFIRMED, detail)
     };
-    let paid = admin.payouts.block_payment(hash).await.map_err(refused)?;
+    let paid = admin.payouts.block_payment(hash).await.map_err(rejected)?;
     let (amount, fees) = (paid.amount_atomic, paid.fees_atomic);
     if amount_atomic != amount.into() {
         let currency = admin.currency()?;
@@ -92,7 +95,7 @@ pub(super) async fn confirm(
             currency.amount(fees),
             currency.amount(amount_atomic.0)
         );
-        return Err(refused(detail));
+        return Err(rejected(detail));
     }
     let body = Body::SettleBlock(SettleBlock {
         hash: hash.to_vec(),
@@ -103,10 +106,10 @@ pub(super) async fn confirm(
     admin.propose(&author, ChangeKind::BlockConfirmed, body).await
 }
 
-pub(super) fn read_hash(given: &str) -> Answer<[u8; 32]> {
-    parse_hash(given).ok_or_else(|| {
-        let given = shorten(given);
-        let detail = format!("hash: expected 64 hex digits, got \"{given}\"");
+pub(super) fn read_hash(input: &str) -> AdminResult<[u8; 32]> {
+    parse_hash(input).ok_or_else(|| {
+        let input = shorten(input);
+        let detail = format!("hash: expected 64 hex digits, got \"{input}\"");
         Problem::new(problem::BAD_BODY, detail)
     })
 }

@@ -10,40 +10,43 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{MakeToken, RequireToken, RevokeToken};
 use raftpool_ledger::tokens::{TOKEN_ID_BYTES, TOKEN_LABEL_BYTES_MAX};
 
-use super::body::{Answer, Given, address_in, address_of, of_body};
+use super::body::{AdminResult, JsonBody, body_address, parse_body, path_address};
 use super::changes::{Admin, Author, Peer, check_line};
 use crate::dto::Page;
 use crate::dto::admin::Changed;
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::dto::token::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token, TokenMade, TokenRule,
     TokenRules, Tokens,
 };
+use crate::input::shorten;
 use crate::issuer::NewToken;
 use crate::naming;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::parameters::shared::ByName;
 use crate::paths;
 use crate::problem::{self, INDEX_HEADER, Problem};
 use crate::reading::At;
-use crate::typed::shorten;
 
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::TOKEN_RULES.path(), get(rules))
         .route(paths::TOKENS.path(), get(tokens))
-        .route(paths::MAKE_TOKEN.path(), post(make))
+        .route(paths::MAKE_TOKEN.path(), post(create))
         .route(paths::REVOKE_TOKEN.path(), post(revoke))
         .route(paths::REQUIRE_TOKEN.path(), post(require))
 }
 
 /// `GET /admin/v1/tokens?after=&limit=`
-async fn rules(State(admin): State<Admin>, asked: Asked<ByName>) -> Answer<At<TokenRules>> {
-    let ByName { after, limit } = asked.by;
+async fn rules(
+    State(admin): State<Admin>,
+    params: QueryParams<ByName>,
+) -> AdminResult<At<TokenRules>> {
+    let ByName { after, limit } = params.params;
     let source = admin.source().await;
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let rules = view.token_rules(after.as_deref(), limit + 1)?;
             let rules = Page::new(rules, limit, |rule| rule.address.clone(), TokenRule::from);
             Ok(TokenRules { source, rules })
@@ -54,16 +57,16 @@ async fn rules(State(admin): State<Admin>, asked: Asked<ByName>) -> Answer<At<To
 /// `GET /admin/v1/tokens/{address}`
 async fn tokens(
     State(admin): State<Admin>,
-    asked: Asked,
+    params: QueryParams,
     path: Result<Path<String>, PathRejection>,
-) -> Answer<At<Tokens>> {
-    let address = address_in(&admin, path)?;
+) -> AdminResult<At<Tokens>> {
+    let address = path_address(&admin, path)?;
     let source = admin.source().await;
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| {
-            let (gate, beginning) = (view.gate(&address)?, view.beginning()?);
+        .read(params.min_index, move |view| {
+            let (gate, beginning) = (view.token_policy(&address)?, view.last_restore()?);
             let items = gate.tokens.into_iter();
             Ok(Tokens {
                 source,
@@ -76,20 +79,20 @@ async fn tokens(
 }
 
 /// `POST /admin/v1/tokens/make`
-async fn make(
+async fn create(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<MakeTokenRequest>,
-) -> Answer<TokenMade> {
-    let request = of_body(body)?;
+    body: JsonBody<MakeTokenRequest>,
+) -> AdminResult<TokenMade> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let address = address_of(&admin, &request.address)?;
+    let address = body_address(&admin, &request.address)?;
     let label = naming::label(&request.label)?;
     if !label.is_empty() {
         check_line("label", &label, TOKEN_LABEL_BYTES_MAX)?;
     }
     let worker = request.worker.as_deref().map(naming::worker).transpose()?;
-    let token = NewToken::make(&*admin.issuer);
+    let token = NewToken::generate(&*admin.issuer);
     let _turn = admin.turn().await?;
     let body = Body::MakeToken(MakeToken {
         miner: address.clone(),
@@ -108,11 +111,11 @@ async fn make(
 async fn revoke(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<RevokeTokenRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<RevokeTokenRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let miner = address_of(&admin, &request.address)?;
+    let miner = body_address(&admin, &request.address)?;
     let mut token_id = vec![0; TOKEN_ID_BYTES];
     hex::decode_to_slice(&request.id, &mut token_id).map_err(|_| {
         let detail = format!(
@@ -130,11 +133,11 @@ async fn revoke(
 async fn require(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<RequireTokenRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<RequireTokenRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
-    let miner = address_of(&admin, &request.address)?;
+    let miner = body_address(&admin, &request.address)?;
     let change = match request.is_required {
         true => ChangeKind::TokenRequired,
         false => ChangeKind::TokenNotRequired,

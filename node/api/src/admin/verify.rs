@@ -8,15 +8,15 @@ use raftpool_ledger::view::LedgerView;
 use utoipa::openapi::Object;
 use utoipa::openapi::schema::{ObjectBuilder, Type};
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::dto::admin::Verified;
 use crate::dto::archive::{ArchiveStatus, VerifyProgress};
-use crate::parameters::{Asked, Kind, takes};
+use crate::input::shorten;
+use crate::parameters::{ParamValue, QueryParams, query_params};
 use crate::paths;
 use crate::problem::Problem;
 use crate::reading::At;
-use crate::typed::shorten;
 
 /// Checks that need the node's checkpoint and archive files. The methods may block.
 pub trait Verifier: Send + Sync + 'static {
@@ -37,7 +37,7 @@ pub(super) fn router() -> Router<Admin> {
         .route(paths::ARCHIVE.path(), get(archive))
 }
 
-takes! {
+query_params! {
     /// The extent of a verification.
     Extent {
         /// Whether to ignore the checkpoint and read every archive file.
@@ -46,26 +46,35 @@ takes! {
 }
 
 /// `GET /admin/v1/ledger/verify?full=`
-async fn verify(State(admin): State<Admin>, asked: Asked<Extent>) -> Answer<At<Verified>> {
-    let (verifier, is_full) = (admin.verifier.clone(), asked.by.full.unwrap_or(false));
-    let reading = admin.reader.read(asked.min_index, move |view| verifier.verify(view, is_full));
+async fn verify(
+    State(admin): State<Admin>,
+    params: QueryParams<Extent>,
+) -> AdminResult<At<Verified>> {
+    let (verifier, is_full) = (admin.verifier.clone(), params.params.full.unwrap_or(false));
+    let reading = admin.reader.read(params.min_index, move |view| verifier.verify(view, is_full));
     reading.await
 }
 
 /// `GET /admin/v1/ledger/verify/progress`
-async fn progress(State(admin): State<Admin>, asked: Asked) -> Answer<At<VerifyProgress>> {
+async fn progress(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<VerifyProgress>> {
     let progress = admin.verifier.progress();
-    admin.reader.read(asked.min_index, move |_| Ok(progress)).await
+    admin.reader.read(params.min_index, move |_| Ok(progress)).await
 }
 
 /// `GET /admin/v1/ledger/archive`
-async fn archive(State(admin): State<Admin>, asked: Asked) -> Answer<At<ArchiveStatus>> {
+async fn archive(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<ArchiveStatus>> {
     let verifier = admin.verifier.clone();
-    admin.reader.read(asked.min_index, move |view| verifier.archive(view)).await
+    admin.reader.read(params.min_index, move |view| verifier.archive(view)).await
 }
 
-impl Kind for bool {
-    fn form() -> Object {
+impl ParamValue for bool {
+    fn param_schema() -> Object {
         ObjectBuilder::new().schema_type(Type::Boolean).build()
     }
 

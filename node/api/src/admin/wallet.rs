@@ -6,19 +6,19 @@ use axum::extract::State;
 use raftpool_ledger::command::MoveWallet;
 use raftpool_ledger::command::command::Body;
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::admin::{Changed, MoveWalletRequest};
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::problem::{self, Problem};
 
 /// `POST /admin/v1/wallet/move`
 pub(super) async fn move_wallet(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<MoveWalletRequest>,
-) -> Answer<Changed> {
-    let request = of_body(body)?;
+    body: JsonBody<MoveWalletRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
     let author = Author::new(request.author, &request.reason, peer)?;
     let parsed = admin.issuer.pool_address(&request.network, &request.address);
     let (network, pool_address) =

@@ -7,17 +7,17 @@ use axum::extract::{Path, State};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
-use super::body::{Answer, address_in};
+use super::body::{AdminResult, path_address};
 use super::changes::Admin;
 use crate::control::{Connections, ConnectionsQuery};
 use crate::dto::Page;
 use crate::dto::miner_admin::{LargestMiner, LargestMiners, MinerWorker, MinerWorkers};
 use crate::dto::worker::{OfflineAfter, WorkerHealth};
 use crate::number::ratio;
-use crate::parameters::{Asked, Rows, takes};
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::reading::At;
 
-takes! {
+query_params! {
     /// The length of a ranking.
     Largest {
         /// Maximum number of rows.
@@ -28,23 +28,23 @@ takes! {
 /// `GET /admin/v1/miners/top?limit=`
 pub(super) async fn largest(
     State(admin): State<Admin>,
-    asked: Asked<Largest>,
-) -> Answer<At<LargestMiners>> {
+    params: QueryParams<Largest>,
+) -> AdminResult<At<LargestMiners>> {
     let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let counted = admin.census.take(&admin.reader, offline).await?;
-    let rows = counted.value.largest.iter().take(asked.by.limit);
+    let stats = admin.miner_stats.get(&admin.reader, offline).await?;
+    let rows = stats.value.largest.iter().take(params.params.limit);
     let items = rows.map(|row| LargestMiner {
-        share_of_pool: ratio(row.hashrate.into(), counted.value.hashrate),
+        share_of_pool: ratio(row.hashrate.into(), stats.value.hashrate),
         ..row.clone()
     });
     Ok(At {
-        index: counted.index,
-        ledger_time_ms: counted.ledger_time_ms,
+        index: stats.index,
+        ledger_time_ms: stats.ledger_time_ms,
         value: LargestMiners { items: items.collect() },
     })
 }
 
-takes! {
+query_params! {
     /// A page of a miner's workers.
     WorkersPage {
         /// Continue after this row: the value of `next_after`.
@@ -58,11 +58,11 @@ takes! {
 pub(super) async fn list(
     State(admin): State<Admin>,
     path: Result<Path<String>, PathRejection>,
-    asked: Asked<WorkersPage>,
-) -> Answer<At<MinerWorkers>> {
-    let WorkersPage { after, limit } = asked.by;
+    params: QueryParams<WorkersPage>,
+) -> AdminResult<At<MinerWorkers>> {
+    let WorkersPage { after, limit } = params.params;
     let query = ConnectionsQuery {
-        address: address_in(&admin, path)?,
+        address: path_address(&admin, path)?,
         after,
         // Request one extra row to detect whether another page follows.
         workers_max: limit + 1,
@@ -72,7 +72,7 @@ pub(super) async fn list(
     let now_ms = admin.now_ms();
     admin
         .reader
-        .read(asked.min_index, move |view| read_page(view, &query, connections, now_ms, offline))
+        .read(params.min_index, move |view| read_page(view, &query, connections, now_ms, offline))
         .await
 }
 
@@ -84,9 +84,9 @@ fn read_page(
     offline: OfflineAfter,
 ) -> Result<MinerWorkers, StateError> {
     let (address, limit) = (query.address.as_str(), query.workers_max - 1);
-    let known = view.workers(address, query.after.as_deref(), query.workers_max)?;
+    let recorded = view.workers(address, query.after.as_deref(), query.workers_max)?;
     let mut workers: BTreeMap<String, view::Worker> =
-        known.into_iter().map(|worker| (worker.name.clone(), worker)).collect();
+        recorded.into_iter().map(|worker| (worker.name.clone(), worker)).collect();
     // The ledger has no record of a worker before its first accepted share.
     for name in connections.by_worker.keys() {
         workers

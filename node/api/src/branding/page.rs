@@ -17,7 +17,7 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     }
     let (before, rest) = html.split_once("<title>")?;
     let (_, after) = rest.split_once("</title>")?;
-    let title = escaped(&branding.name);
+    let title = escape_html(&branding.name);
     // Only `<` can close the script element, and in JSON it occurs only inside strings.
     let data = serde_json::to_string(branding).ok()?;
     let data = data.replace('<', "\\u003c");
@@ -32,11 +32,11 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
 fn with_meta(html: &str, name: &str, text: &str) -> Option<String> {
     let (before, rest) = html.split_once(&format!("=\"{name}\""))?;
     let (_, after) = rest.trim_start().strip_prefix("content=\"")?.split_once('"')?;
-    Some(format!("{before}=\"{name}\" content=\"{}\"{after}", escaped(text)))
+    Some(format!("{before}=\"{name}\" content=\"{}\"{after}", escape_html(text)))
 }
 
 /// Escapes text for use in an element or a quoted attribute.
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
 }
 
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_previews_of_the_dashboards_page_follow_the_branding() {
+    fn link_preview_tags_use_escaped_branding() {
         let stored = ledger::Branding {
             name: "A & B".into(),
             headline: "\"><b>Mine".into(),

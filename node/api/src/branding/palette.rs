@@ -75,13 +75,13 @@ mod tests {
     }
 
     #[test]
-    fn every_accent_colour_leaves_text_readable_in_both_themes() {
+    fn any_accent_meets_contrast_in_both_themes() {
         let beside_accent = ["ground", "surface", "raised", "warn-soft", "bad-soft", "accent-ink"];
         let on_tint = ["ink", "muted", "warn", "bad", "good"];
         let channel = |step: u32| u8::try_from(step % 6 * 51).unwrap();
         for step in 0..216 {
-            let given = [channel(step), channel(step / 6), channel(step / 36)];
-            let Palette { light, dark } = palette(given);
+            let input = [channel(step), channel(step / 6), channel(step / 36)];
+            let Palette { light, dark } = palette(input);
             for (theme, colours) in [light, dark].iter().enumerate() {
                 let accent = parse_colour(&colours.accent).unwrap();
                 let soft = parse_colour(&colours.soft).unwrap();
@@ -89,14 +89,14 @@ mod tests {
                 pairs.extend(beside_accent.map(|name| (accent, style(name, theme))));
                 pairs.extend(on_tint.map(|name| (style(name, theme), soft)));
                 for (one, other) in pairs {
-                    assert!(contrast(one, other) >= 4.5, "{given:?}: {one:?}, {other:?}");
+                    assert!(contrast(one, other) >= 4.5, "{input:?}: {one:?}, {other:?}");
                 }
             }
         }
     }
 
     #[test]
-    fn a_readable_colour_is_not_changed() {
+    fn readable_accent_is_unchanged() {
         assert!((contrast(BLACK, WHITE) - 21.0).abs() < 0.001);
         assert_eq!(palette([0x1d, 0x4e, 0xd8]).light.accent, "#1d4ed8");
         assert_eq!(palette([0xff, 0xd4, 0x00]).dark.accent, "#ffd400");

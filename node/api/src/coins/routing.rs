@@ -48,8 +48,8 @@ pub(crate) fn by_coin(coins: Arc<Coins>, by_id: BTreeMap<CoinId, Router>) -> Rou
 
 /// Splits a path that starts with `/coins/{name}` into the coin name and the remainder.
 pub(crate) fn split_page(path: &str) -> Option<(&str, &str)> {
-    let named = path.strip_prefix(COIN_PREFIX)?;
-    let (name, rest) = named.split_at(named.find('/').unwrap_or(named.len()));
+    let remainder = path.strip_prefix(COIN_PREFIX)?;
+    let (name, rest) = remainder.split_at(remainder.find('/').unwrap_or(remainder.len()));
     (!name.is_empty()).then_some((name, rest))
 }
 
@@ -61,7 +61,7 @@ async fn dispatch(
     let Some((name, uri)) = split(request.uri()) else {
         return next.run(request).await;
     };
-    let router = match routers.coins.named(&name, min_index(&uri)).await {
+    let router = match routers.coins.resolve(&name, min_index(&uri)).await {
         Ok(id) => routers.by_id.get(&id).cloned().unwrap_or_default(),
         Err(problem) => {
             request.extensions_mut().insert(Unserved(problem));
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_prefix_is_removed_and_the_authority_and_query_stay() {
+    fn split_strips_one_prefix_and_keeps_authority_and_query() {
         let removed = |uri: &str| {
             let (name, uri) = split(&uri.parse().unwrap())?;
             Some(format!("{name} {uri}"))

@@ -34,8 +34,8 @@ pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
         ("/{pool}/miners/{address}/balancechanges", get(payments::balance_changes)),
         ("/{pool}/miners/{address}/earnings/daily", get(payments::daily_earnings)),
     ];
-    let first = unversioned.into_iter().chain(lists.clone());
-    let first = first.map(|(path, handler)| (format!("/api/pools{path}"), handler));
-    let second = lists.map(|(path, handler)| (format!("/api/v2/pools{path}"), handler));
-    super::router_of::<Pools>(first.chain(second)).with_state(Pools::new(coins, apps))
+    let v1_routes = unversioned.into_iter().chain(lists.clone());
+    let v1_routes = v1_routes.map(|(path, handler)| (format!("/api/pools{path}"), handler));
+    let v2_routes = lists.map(|(path, handler)| (format!("/api/v2/pools{path}"), handler));
+    super::router_of::<Pools>(v1_routes.chain(v2_routes)).with_state(Pools::new(coins, apps))
 }

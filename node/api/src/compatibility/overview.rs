@@ -7,9 +7,9 @@ use serde_json::Value;
 
 use super::values::{Reply, coins, respond};
 use crate::app::App;
-use crate::census::Counted;
 use crate::dto::pool::{OfferedScheme, Pool};
-use crate::facts::TemplateFacts;
+use crate::miner_stats::MinerStats;
+use crate::node_info::TemplateInfo;
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -17,8 +17,8 @@ use crate::reading::At;
 pub(super) struct Overview<'a> {
     pub(super) currency: Currency,
     pub(super) pool: Pool,
-    pub(super) census: &'a Counted,
-    pub(super) template: Option<TemplateFacts>,
+    pub(super) miner_stats: &'a MinerStats,
+    pub(super) template: Option<TemplateInfo>,
 }
 
 impl Overview<'_> {
@@ -74,13 +74,13 @@ pub(super) async fn overview_value(
     + Send
     + 'static,
 ) -> Result<At<Value>, Problem> {
-    let census = app.census.take(&app.reader, app.offline_after()).await?;
+    let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
     let (cache, template) = (app.pool.clone(), app.live.node().template);
     read_value(app, move |view, now_ms| {
         let overview = Overview {
             currency: view.currency()?,
             pool: cache.read(view, None)?,
-            census: &census.value,
+            miner_stats: &miner_stats.value,
             template,
         };
         build(view, &overview, now_ms)

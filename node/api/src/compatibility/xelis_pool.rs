@@ -17,7 +17,7 @@ use crate::app::App;
 use crate::dto::Hash;
 use crate::dto::block::amount_of;
 use crate::number::blocks_of_work;
-use crate::parameters::places::{Named, OfMiner, Place};
+use crate::parameters::path_params::{OfMiner, PathParams, PathSpec};
 use crate::problem::Problem;
 
 /// List lengths, as in the original.
@@ -35,10 +35,10 @@ pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
 }
 
 /// An address, optionally followed by `+DIFFICULTY` as in a login.
-enum OfLogin {}
+enum LoginPath {}
 
-impl Place for OfLogin {
-    type Text = String;
+impl PathSpec for LoginPath {
+    type Raw = String;
     type Value = String;
 
     fn read(mut text: String) -> Result<String, Problem> {
@@ -61,8 +61,8 @@ async fn ministats(State(app): State<App>) -> Reply {
     read_overview(&app, |_, overview, _| {
         Ok(json!({
             "pool_hr": overview.pool.hashrate,
-            "connected_addresses": overview.census.active.miners,
-            "connected_workers": overview.census.active.workers,
+            "connected_addresses": overview.miner_stats.active.miners,
+            "connected_workers": overview.miner_stats.active.workers,
             "last_block_time": overview.pool.last_block_found_at_ms.map(unix_time),
         }))
     })
@@ -76,8 +76,8 @@ async fn stats(State(app): State<App>) -> Reply {
         let chart = day_chart(now_ms);
         Ok(json!({
             "pool_hr": pool.hashrate,
-            "connected_addresses": overview.census.active.miners,
-            "connected_workers": overview.census.active.workers,
+            "connected_addresses": overview.miner_stats.active.miners,
+            "connected_workers": overview.miner_stats.active.workers,
             "net_hr": template.and_then(|template| number(&template.network_hashrate)),
             "height": template.map(|template| template.topoheight),
             "difficulty": template.and_then(|template| number(&template.network_difficulty)),
@@ -95,7 +95,7 @@ async fn stats(State(app): State<App>) -> Reply {
     .await
 }
 
-async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> Reply {
+async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<LoginPath>) -> Reply {
     read(&app, move |view, now_ms| {
         let is_visible = is_visible(view, &address)?;
         let Some(miner) = view.miner(&address)?.filter(|_| is_visible) else {

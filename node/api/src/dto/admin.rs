@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::change::ChangeByHand;
-use super::names::ChangeName;
+use super::audit::ChangeByHand;
+use super::enums::ChangeName;
 use super::payout::PayoutDetail;
-use super::rules::NonceInsight;
+use super::payout_rules::NonceInsight;
 use super::stray::StrayCounts;
 
 pub use super::settings::{AdminSettings, SettingsError};

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::admin::{Changed, Source};
-use super::names::{BanKind, BanKindName};
+use super::enums::{BanKind, BanKindName};
 
 /// Response of `GET /admin/v1/bans`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::effort::luck;
-use super::names::{BlockState, BlockStateName, SchemeName};
+use super::enums::{BlockState, BlockStateName, SchemeName};
 use super::{Decimal, Hash, Page};
 use crate::number::blocks_of_work;
 

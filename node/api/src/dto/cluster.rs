@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
+use super::enums::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
 use super::panel::{HealthFinding, Vitals};
 
 /// Health of the cluster.
@@ -293,13 +293,9 @@ pub enum MemberChange {
         is_forced: bool,
     },
     /// Transfers leadership to another node.
-    Transfer {
-        node_id: u64,
-    },
+    Transfer { node_id: u64 },
     /// Revokes all of a member's certificates that are older than its current one.
-    Revoke {
-        node_id: u64,
-    },
+    Revoke { node_id: u64 },
     /// Enables commands up to the highest version that the receiving node supports, provided that
     /// every member supports it.
     Finalize {
@@ -348,7 +344,7 @@ pub struct MemberRequest {
 
 /// Response to a [`MemberRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct MemberAnswer {
+pub struct MemberChangeResponse {
     /// If false, the change is still in progress and the request must be repeated.
     pub is_done: bool,
     /// Description for the operator.

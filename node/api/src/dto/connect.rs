@@ -4,7 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::cluster::{ClusterStatus, Endpoint};
-use crate::facts::About;
+use crate::node_info::PoolMetadata;
 
 /// Response of `/api/v1/connect`.
 #[derive(Debug, Serialize, ToSchema)]
@@ -52,7 +52,7 @@ pub struct Links {
 }
 
 impl Connect {
-    pub(crate) fn new(about: &About, status: ClusterStatus) -> Self {
+    pub(crate) fn new(about: &PoolMetadata, status: ClusterStatus) -> Self {
         let node = |node: super::cluster::ClusterNode| {
             let public = node.public.unwrap_or_default();
             ConnectNode {

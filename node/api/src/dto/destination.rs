@@ -7,7 +7,7 @@ use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::ProviderName;
+use super::enums::ProviderName;
 use crate::accounts::Accounts;
 
 /// The PayPal or Stripe account to which an address's balance is paid.

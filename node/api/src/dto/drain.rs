@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::names::DrainPhaseName;
+use super::enums::DrainPhaseName;
 
 /// Response of `GET /admin/v1/node` and of the drain and undrain endpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,8 +4,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::block::Block;
+use super::enums::{EntryKindName, ResetReasonName};
 use super::miner::Miner;
-use super::names::{EntryKindName, ResetReasonName};
 use super::payout::PayoutSummary;
 use super::worker::Worker;
 

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use super::Decimal;
 use super::admin::{Approval, Source};
-use super::names::{ProviderName, SaleStateName};
+use super::enums::{ProviderName, SaleStateName};
 use super::sale::{GatewayTerms, SaleReceipt};
 use crate::number::time_ms;
 

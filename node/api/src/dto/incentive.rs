@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::{BonusPeriodName, SchemeName};
+use super::enums::{BonusPeriodName, SchemeName};
 use super::{Decimal, Page};
 
 /// The pool's incentives: fee rebates, referral commissions and the bonus.

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::names::{IncidentKind, IncidentName};
+use super::enums::{IncidentKind, IncidentName};
 use super::settings::AdminSettings;
 
 /// The settings that determine miners' earnings and the timing of their payouts.
@@ -84,7 +84,7 @@ impl Incident {
     /// Converts an audit record to a public incident. Returns `None` for changes that concern only
     /// operators or a single miner.
     pub(crate) fn of(audit: Audit) -> Option<Self> {
-        let (what, payout_id) = match audit.change {
+        let (kind, payout_id) = match audit.change {
             Change::Paused => (IncidentKind::PayoutsPaused, None),
             Change::Resumed => (IncidentKind::PayoutsResumed, None),
             Change::PayoutsReconciled { is_complete: true } => {
@@ -95,7 +95,7 @@ impl Incident {
                 (IncidentKind::PayoutAbandoned, Some(payout_id))
             }
             Change::Settings(_) => (IncidentKind::SettingsChanged, None),
-            Change::TokenMade { .. }
+            Change::TokenCreated { .. }
             | Change::TokenRevoked { .. }
             | Change::TokenRequired { .. }
             | Change::Branding(_)
@@ -121,11 +121,11 @@ impl Incident {
             | Change::BlockConfirmed { .. } => return None,
         };
         // The reason for a pause is already public while payouts are paused.
-        let is_public = what == IncidentKind::PayoutsPaused;
+        let is_public = kind == IncidentKind::PayoutsPaused;
         Some(Self {
             index: audit.index,
             time_ms: audit.time_ms,
-            what: what.into(),
+            what: kind.into(),
             payout_id,
             reason: is_public.then_some(audit.reason),
             settings: None,

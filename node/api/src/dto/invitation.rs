@@ -5,7 +5,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::{ChangeName, OperatorRoleName};
+use super::enums::{ChangeName, OperatorRoleName};
 
 /// Response of `GET /admin/v1/invitations`.
 #[derive(Debug, Serialize, ToSchema)]

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use raftpool_ledger::command::{Account, Scheme};
 use raftpool_ledger::sales::Sale;
-use raftpool_ledger::schemes::is_paid_at_once;
+use raftpool_ledger::schemes::is_paid_per_share;
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::export::named;
+use super::enums::{EntryKindName, ProviderName, ReserveLevelName, SchemeName};
+use super::export::amounts_by_name;
 use super::keys::{AccountAmounts, MinerAmounts};
-use super::names::{EntryKindName, ProviderName, ReserveLevelName, SchemeName};
 use super::{Decimal, Hash, Page};
 use crate::number::ratio;
 
@@ -162,7 +162,7 @@ impl From<view::JournalEntry> for Entry {
             block_number: entry.block_number,
             payout_id: entry.payout_id,
             day: entry.day,
-            amounts: named(&entry.amounts),
+            amounts: amounts_by_name(&entry.amounts),
         }
     }
 }
@@ -179,7 +179,7 @@ impl StatementLine {
             sale_id: sale.map(|sale| sale.id),
             provider: sale.map(|sale| sale.provider().into()),
             entry: entry.into(),
-            own_amounts: named(&line.amounts),
+            own_amounts: amounts_by_name(&line.amounts),
             paid_per_block_atomic: paid_per_block_atomic(&line),
             shares: line.shares,
             score: line.score.into(),
@@ -217,7 +217,7 @@ impl BlockProof {
         parts: Page<ProofPart>,
     ) -> Self {
         let scheme = block.map_or(Scheme::Pplns, |block| block.scheme);
-        let is_paid = is_paid_at_once(scheme);
+        let is_paid = is_paid_per_share(scheme);
         let fee_bps = if is_paid { 0 } else { fee_bps };
         let reserve = if is_paid { amount_atomic } else { 0 };
         let fee = u128::from(amount_atomic) * u128::from(fee_bps) / 10_000;

@@ -6,7 +6,7 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use super::word::one_of;
+use super::open_enum::one_of;
 
 /// Declares marker types that only provide a schema.
 macro_rules! schemas {
@@ -33,8 +33,8 @@ schemas! {
     RejectCounts = map::<u64>("Numbers of rejected shares, by reason.", reject_reasons());
 }
 
-fn amounts(about: &str, accounts: impl IntoIterator<Item = Account>) -> RefOr<Schema> {
-    map::<String>(about, accounts.into_iter().map(account_name))
+fn amounts(description: &str, accounts: impl IntoIterator<Item = Account>) -> RefOr<Schema> {
+    map::<String>(description, accounts.into_iter().map(account_name))
 }
 
 fn reject_reasons() -> impl Iterator<Item = &'static str> {
@@ -43,9 +43,13 @@ fn reject_reasons() -> impl Iterator<Item = &'static str> {
 }
 
 /// Builds a map schema in which any key may be absent and a later release may add keys.
-fn map<V: PartialSchema>(about: &str, keys: impl Iterator<Item = &'static str>) -> RefOr<Schema> {
-    let open =
-        ObjectBuilder::new().description(Some(about)).additional_properties(Some(V::schema()));
+fn map<V: PartialSchema>(
+    description: &str,
+    keys: impl Iterator<Item = &'static str>,
+) -> RefOr<Schema> {
+    let open = ObjectBuilder::new()
+        .description(Some(description))
+        .additional_properties(Some(V::schema()));
     let named = keys.fold(open, |object, key| object.property(key, V::schema()));
     RefOr::T(Schema::Object(named.build()))
 }

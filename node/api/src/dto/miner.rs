@@ -6,11 +6,11 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::enums::{ProviderName, RankingName};
 use super::keys::RejectCounts;
-use super::names::{ProviderName, RankingName};
-use super::rules::Preferences;
+use super::payout_rules::Preferences;
 use super::worker::{Hashrates, WorkerCounts};
-use super::{Decimal, rejects, texts};
+use super::{Decimal, rejects, with_string_keys};
 use crate::number::{ratio, time_ms};
 
 /// A miner's balances and counters.
@@ -170,7 +170,7 @@ impl WorkerSums {
             count: workers.len() as u64,
             states,
             hashrate: workers.iter().fold(0, add),
-            rejects: texts(sums),
+            rejects: with_string_keys(sums),
         }
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::WorkerStateName;
+use super::enums::WorkerStateName;
 
 /// Response of `GET /admin/v1/miners/{address}/workers`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::Decimal;
 use super::node::Daemon;
-use crate::facts::{About, NodeFacts};
+use crate::node_info::{NodeInfo, PoolMetadata};
 use crate::number::age_ms;
 
 /// Response of `/api/v1/network`: the current state of the chain, as seen by the responding node.
@@ -60,15 +60,15 @@ impl Network {
     /// `name` and `average_fees_atomic` come from the ledger.
     pub(crate) fn new(
         (name, average_fees_atomic): (Option<String>, u64),
-        about: &About,
+        about: &PoolMetadata,
         node_id: u64,
-        facts: NodeFacts,
+        node_info: NodeInfo,
         now_ms: u64,
     ) -> Self {
-        let height = facts.daemons.iter().filter_map(|daemon| daemon.height).max();
-        let daemons = DaemonAgreement::of(&facts.daemons);
-        let template = facts.template;
-        let stability_heights = facts.stability_heights;
+        let height = node_info.daemons.iter().filter_map(|daemon| daemon.height).max();
+        let daemons = DaemonAgreement::of(&node_info.daemons);
+        let template = node_info.template;
+        let stability_heights = node_info.stability_heights;
         Self {
             name,
             address_prefix: about.address_prefix,

@@ -4,7 +4,7 @@ use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::facts::{Condition, NodeFacts};
+use crate::node_info::{Condition, NodeInfo};
 use crate::number::age_ms;
 
 /// Local state of the responding node. It is not part of the ledger.
@@ -87,8 +87,8 @@ pub struct ConditionState {
 }
 
 impl Node {
-    pub(crate) fn new(facts: NodeFacts, leadership: Leadership, now_ms: u64) -> Self {
-        let template = facts.template.map(|template| Template {
+    pub(crate) fn new(info: NodeInfo, leadership: Leadership, now_ms: u64) -> Self {
+        let template = info.template.map(|template| Template {
             height: template.height,
             topoheight: template.topoheight,
             network_difficulty: template.network_difficulty,
@@ -99,16 +99,16 @@ impl Node {
             id: leadership.node_id,
             leader_id: leadership.leader_id,
             term: leadership.term,
-            version: facts.build.version,
-            revision: facts.build.revision,
-            started_at_ms: facts.started_at_ms,
+            version: info.build.version,
+            revision: info.build.revision,
+            started_at_ms: info.started_at_ms,
             now_ms,
-            miner_connections: facts.miner_connections,
-            daemons: facts.daemons,
+            miner_connections: info.miner_connections,
+            daemons: info.daemons,
             template,
-            stability_heights: facts.stability_heights,
-            payout_status: facts.payout.status,
-            payout_alarms: facts.payout.alarms,
+            stability_heights: info.stability_heights,
+            payout_status: info.payout.status,
+            payout_alarms: info.payout.alarms,
         }
     }
 }

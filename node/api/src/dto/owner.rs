@@ -1,12 +1,12 @@
 //! Request and response types for the owner of an address.
 
-use raftpool_ledger::view::{self, Beginning};
+use raftpool_ledger::view::{self, RestoreInfo};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
 use super::destination::PaymentDestination;
-use super::names::SchemeName;
+use super::enums::SchemeName;
 
 /// A challenge for the owner of an address to sign.
 #[derive(Debug, Serialize, ToSchema)]
@@ -105,11 +105,11 @@ pub struct OwnLabel {
 pub struct ChangeSettings {
     /// Minimum balance for a payout, no lower than the pool's threshold; null means the pool's
     /// threshold.
-    #[serde(default, deserialize_with = "given")]
+    #[serde(default, deserialize_with = "deserialize_present")]
     #[schema(value_type = Option<String>, pattern = "^[1-9][0-9]{0,18}$")]
     pub payout_threshold_atomic: Option<Option<Decimal>>,
     /// One of the offered reward schemes; null means the default of the port or the pool.
-    #[serde(default, deserialize_with = "given")]
+    #[serde(default, deserialize_with = "deserialize_present")]
     #[schema(value_type = Option<SchemeName>)]
     pub scheme: Option<Option<String>>,
     /// Whether the address is hidden from public lists of miners and block finders.
@@ -158,7 +158,7 @@ pub struct OwnTokenMade {
 }
 
 /// Distinguishes a null field, `Some(None)`, from an absent one, `None`.
-fn given<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+fn deserialize_present<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     T: Deserialize<'de>,
     D: Deserializer<'de>,
@@ -177,14 +177,14 @@ impl ChangeSettings {
 }
 
 impl OwnToken {
-    pub(crate) fn new(token: view::Token, beginning: Option<&Beginning>) -> Self {
+    pub(crate) fn new(token: view::Token, beginning: Option<&RestoreInfo>) -> Self {
         Self {
-            is_restored: beginning.is_some_and(|began| began.is_after(token.made_at_ms)),
+            is_restored: beginning.is_some_and(|began| began.is_after(token.created_at_ms)),
             id: hex::encode(token.id()),
             label: token.label,
             ending: token.ending,
             worker: token.worker,
-            made_at_ms: token.made_at_ms,
+            made_at_ms: token.created_at_ms,
             expires_at_ms: token.expires_at_ms,
         }
     }

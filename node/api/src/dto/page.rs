@@ -31,7 +31,7 @@ pub struct PageBack<T> {
 }
 
 impl<T> Page<T> {
-    pub(crate) fn up_to(items: Vec<T>, next_after: Option<String>) -> Self {
+    pub(crate) fn with_cursor(items: Vec<T>, next_after: Option<String>) -> Self {
         Self { items, next_after }
     }
 
@@ -52,7 +52,7 @@ impl<T> Page<T> {
 
 impl<T> Page<T> {
     /// Like [`Page::new`], but drops the rows for which `row` returns `None`.
-    pub(crate) fn some<R>(
+    pub(crate) fn filtered<R>(
         rows: Vec<R>,
         limit: usize,
         cursor: impl Fn(&R) -> String,
@@ -122,35 +122,35 @@ impl Numbered for Audit {
 impl<T> PageBack<T> {
     /// Scans backwards from `before` with `read`, and collects at most `limit` rows for which `row`
     /// returns `Some`. Stops after `scanned_max` records; the cursor marks where the scan ended.
-    pub(crate) fn some<R: Numbered>(
+    pub(crate) fn filtered<R: Numbered>(
         before: Option<u64>,
         limit: usize,
-        looked_at_max: usize,
+        scanned_max: usize,
         read: impl Fn(Option<u64>, usize) -> Result<Vec<R>, StateError>,
         mut row: impl FnMut(R) -> Result<Option<T>, StateError>,
     ) -> Result<Self, StateError> {
-        let (mut items, mut before, mut looked_at) = (Vec::new(), before, 0);
+        let (mut items, mut before, mut scanned) = (Vec::new(), before, 0);
         // `limit` rows usually fill the page, and one more shows whether another page follows.
-        let mut wanted = ROWS_MAX.min(limit.saturating_add(1));
+        let mut batch_size = ROWS_MAX.min(limit.saturating_add(1));
         loop {
-            let chunk = wanted.min(looked_at_max - looked_at);
+            let chunk = batch_size.min(scanned_max - scanned);
             let found = read(before, chunk)?;
             let is_last = found.len() < chunk;
-            for one in found {
+            for record in found {
                 if items.len() == limit {
                     return Ok(Self { items, next_before: before });
                 }
-                before = Some(one.number());
-                looked_at += 1;
-                items.extend(row(one)?);
+                before = Some(record.number());
+                scanned += 1;
+                items.extend(row(record)?);
             }
             // Filters tend to drop either few rows or most of them, so double the number scanned
             // each round.
-            wanted = ROWS_MAX.min(looked_at.max(limit - items.len() + 1));
+            batch_size = ROWS_MAX.min(scanned.max(limit - items.len() + 1));
             // Reaching the scan limit does not mean that the list has ended.
-            let is_cut = looked_at == looked_at_max;
-            if is_last || is_cut {
-                let next_before = before.filter(|number| is_cut && *number > 1);
+            let hit_scan_limit = scanned == scanned_max;
+            if is_last || hit_scan_limit {
+                let next_before = before.filter(|number| hit_scan_limit && *number > 1);
                 return Ok(Self { items, next_before });
             }
         }

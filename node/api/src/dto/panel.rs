@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::admin::Source;
 use super::cluster::ClusterStatus;
 use super::destination::PaymentDestination;
-use super::names::OperatorRoleName;
+use super::enums::OperatorRoleName;
 use super::node::Daemon;
 use super::pool::Active;
 use super::price::Price;
@@ -363,7 +363,7 @@ pub struct ResealStep {
 }
 
 impl MinerFound {
-    pub(crate) fn new(miner: view::Miner, terms: &view::Terms) -> Self {
+    pub(crate) fn new(miner: view::Miner, terms: &view::MinerSettings) -> Self {
         Self {
             address: miner.address,
             balance_atomic: miner.balance_atomic.into(),
@@ -389,15 +389,15 @@ impl From<&view::User> for UserRow {
 
 impl UserDetail {
     pub(crate) fn new(user: &view::User, accounts: Option<&Accounts>, now_ms: u64) -> Self {
-        let shown = |stored| PaymentDestination::new(accounts, user.id, stored, now_ms);
+        let to_destination = |stored| PaymentDestination::new(accounts, user.id, stored, now_ms);
         let sessions = user.credentials.iter().filter(|credential| {
             let kinds = [CredentialKind::Session, CredentialKind::PanelSession];
             kinds.contains(&credential.kind()) && users::is_open(credential, now_ms)
         });
-        let addresses = user.addresses.iter().map(|followed| UserAddress {
-            address: followed.miner.clone(),
-            is_owned: followed.is_owned,
-            destination: followed.destination.as_ref().map(shown),
+        let addresses = user.addresses.iter().map(|tracked| UserAddress {
+            address: tracked.miner.clone(),
+            is_owned: tracked.is_owned,
+            destination: tracked.destination.as_ref().map(to_destination),
         });
         Self {
             row: user.into(),
@@ -405,7 +405,7 @@ impl UserDetail {
             passkeys: user.passkeys.len() as u64,
             sessions: sessions.count() as u64,
             active_at_ms: user.active_at_ms,
-            locked_until_ms: users::is_locked_until_ms(user, now_ms),
+            locked_until_ms: users::latest_lock_end_ms(user, now_ms),
             addresses: addresses.collect(),
         }
     }

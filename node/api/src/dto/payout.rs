@@ -5,7 +5,7 @@ use raftpool_ledger::view::{self, PayoutStatus};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::{PayoutStage, PayoutStageName};
+use super::enums::{PayoutStage, PayoutStageName};
 use super::{Decimal, Hash};
 
 /// Summary of a payout.

@@ -8,12 +8,12 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::enums::{FeePayer, SchemeName};
 use super::keys::RejectCounts;
-use super::names::{FeePayer, SchemeName};
 use super::payout::PayoutSummary;
 use super::price::Price;
 use super::worker::Hashrates;
-use super::{Decimal, Hash, node, rejects, texts};
+use super::{Decimal, Hash, node, rejects, with_string_keys};
 
 /// A consistent snapshot of the pool's settings, balances and counters.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
@@ -266,7 +266,7 @@ impl From<view::Totals> for Totals {
         Self {
             shares: totals.shares,
             work: totals.work.into(),
-            rejects: texts(rejects(&totals.rejects)),
+            rejects: with_string_keys(rejects(&totals.rejects)),
             blocks: totals.blocks,
             blocks_maturing: totals.blocks.saturating_sub(blocks_final),
             blocks_settled: totals.blocks_settled,

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::names::{BlockStateName, SchemeName};
+use super::enums::{BlockStateName, SchemeName};
 use super::{Decimal, Hash};
 
 /// A miner's reward from one block.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::{ProviderName, SaleStateName};
+use super::enums::{ProviderName, SaleStateName};
 use crate::number::time_ms;
 
 /// The terms on which the pool buys the coin. Amounts are decimal strings in `currency`, and the

@@ -7,8 +7,8 @@ use raftpool_ledger::view;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::enums::StepName;
 use super::keys::RejectCounts;
-use super::names::StepName;
 use super::{Decimal, rejects};
 
 /// Time series of accepted and rejected shares.

@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::Decimal;
+use crate::input::shorten;
 use crate::problem::Problem;
-use crate::typed::shorten;
 
 pub use table::SettingsSection;
 pub(crate) use table::fields;
@@ -29,14 +29,14 @@ pub const ALL_SETTINGS: (&str, &str) = ("x-raftpool-settings", "all");
 /// The keys of version 0.1.0, in the order in which its CLI lists them. That CLI rejects any other
 /// key.
 #[rustfmt::skip]
-const FIRST: [&str; 18] = [
+const V0_1_KEYS: [&str; 18] = [
     "network", "pool_address", "pplns_fee_bps", "solo_fee_bps", "pplns_window_milli", "schemes",
     "default_scheme", "payout_threshold_atomic", "payout_interval_ms", "payout_payees_max",
     "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
     "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
 ];
 /// Number of leading [`V0_1_KEYS`] that are required. All other keys have defaults.
-const REQUIRED: usize = 15;
+const REQUIRED_KEY_COUNT: usize = 15;
 
 /// A setting that is unknown, missing or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -64,23 +64,24 @@ impl AdminSettings {
             .0
             .iter()
             .map(|(key, value)| {
-                (key.as_str(), written(key, value).unwrap_or_else(|_| value.clone()))
+                (key.as_str(), parse_amounts(key, value).unwrap_or_else(|_| value.clone()))
             })
             .collect();
-        entries.sort_by_key(|(key, _)| FIRST.iter().take_while(|first| *first != key).count());
+        entries.sort_by_key(|(key, _)| V0_1_KEYS.iter().take_while(|first| *first != key).count());
         entries
     }
 
     /// Returns the settings that this version can parse, with defaults for the rest.
     pub fn known(&self) -> SettingsSection {
         let entries = self.0.iter();
-        let known = entries.filter_map(|(key, value)| Some((key, checked(key, value).ok()?)));
+        let known =
+            entries.filter_map(|(key, value)| Some((key, validate_value(key, value).ok()?)));
         serde_json::from_value(known.collect()).unwrap_or_default()
     }
 
     /// Fills in omitted keys introduced after 0.1.0 from `current`.
-    pub fn keeping(mut self, in_force: &Self) -> Self {
-        for (key, value) in in_force.0.iter().filter(|(key, _)| is_newer(key)) {
+    pub fn with_newer_keys_from(mut self, current: &Self) -> Self {
+        for (key, value) in current.0.iter().filter(|(key, _)| is_newer_key(key)) {
             self.0.entry(key.clone()).or_insert_with(|| value.clone());
         }
         self
@@ -88,13 +89,13 @@ impl AdminSettings {
 }
 
 impl From<Settings> for AdminSettings {
-    fn from(held: Settings) -> Self {
-        let mut all = json!(SettingsSection::from(held.clone()));
+    fn from(stored: Settings) -> Self {
+        let mut all = json!(SettingsSection::from(stored.clone()));
         for (_, amount) in amounts("", &mut all) {
             *amount = amount.to_string().into();
         }
-        all["network"] = held.network.into();
-        all["pool_address"] = held.pool_address.into();
+        all["network"] = stored.network.into();
+        all["pool_address"] = stored.pool_address.into();
         serde_json::from_value(all).expect("a section is an object")
     }
 }
@@ -104,46 +105,50 @@ impl TryFrom<AdminSettings> for Settings {
 
     /// Fails only if the settings cannot be represented in the ledger's type. The ledger validates
     /// the rest.
-    fn try_from(mut sent: AdminSettings) -> Result<Self, SettingsError> {
-        if let Some(key) = FIRST[..REQUIRED].iter().find(|key| !sent.0.contains_key(**key)) {
-            return Err(wrong(key, "is missing: provide the complete settings"));
+    fn try_from(mut submitted: AdminSettings) -> Result<Self, SettingsError> {
+        if let Some(key) =
+            V0_1_KEYS[..REQUIRED_KEY_COUNT].iter().find(|key| !submitted.0.contains_key(**key))
+        {
+            return Err(invalid_setting(key, "is missing: provide the complete settings"));
         }
         let [network, pool_address] = ["network", "pool_address"].map(|key| {
-            let value = sent.0.remove(key).unwrap_or_default();
-            String::deserialize(value).map_err(|error| wrong(key, error))
+            let value = submitted.0.remove(key).unwrap_or_default();
+            String::deserialize(value).map_err(|error| invalid_setting(key, error))
         });
-        for (key, value) in &sent.0 {
-            checked(key, value)?;
+        for (key, value) in &submitted.0 {
+            validate_value(key, value)?;
         }
-        Ok(sent.known().held(network?, pool_address?))
+        Ok(submitted.known().held(network?, pool_address?))
     }
 }
 
 /// Returns whether a key was introduced after 0.1.0.
-pub(crate) fn is_newer(key: &str) -> bool {
-    !FIRST.contains(&key)
+pub(crate) fn is_newer_key(key: &str) -> bool {
+    !V0_1_KEYS.contains(&key)
 }
 
 /// Parses a scheme name, ignoring case.
 pub(crate) fn scheme(key: &str, name: &str) -> Result<Scheme, SettingsError> {
-    let scheme = Choice::named(name).map_err(|problem| wrong(key, problem));
+    let scheme = Choice::parse(name).map_err(|problem| invalid_setting(key, problem));
     Ok(scheme?.0)
 }
 
 /// Checks that a value deserializes into the section. Keys are checked one at a time, so that an
 /// error names its key.
-fn checked(key: &str, sent: &Value) -> Result<Value, SettingsError> {
-    let value = written(key, sent)?;
-    SettingsSection::deserialize(json!({key: value})).map_err(|error| wrong(key, error))?;
+fn validate_value(key: &str, submitted: &Value) -> Result<Value, SettingsError> {
+    let value = parse_amounts(key, submitted)?;
+    SettingsSection::deserialize(json!({key: value}))
+        .map_err(|error| invalid_setting(key, error))?;
     Ok(value)
 }
 
 /// Converts the amounts in a value from decimal strings to numbers.
-fn written(key: &str, sent: &Value) -> Result<Value, SettingsError> {
-    let mut value = sent.clone();
+fn parse_amounts(key: &str, submitted: &Value) -> Result<Value, SettingsError> {
+    let mut value = submitted.clone();
     for (key, text) in amounts(key, &mut value) {
-        let Decimal(amount) = Decimal::deserialize(&*text).map_err(|error| wrong(key, error))?;
-        let too_large = |_| wrong(key, format!("{amount} is too large"));
+        let Decimal(amount) =
+            Decimal::deserialize(&*text).map_err(|error| invalid_setting(key, error))?;
+        let too_large = |_| invalid_setting(key, format!("{amount} is too large"));
         *text = u64::try_from(amount).map_err(too_large)?.into();
     }
     Ok(value)
@@ -162,7 +167,7 @@ fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Valu
     }
 }
 
-fn wrong(key: &str, problem: impl ToString) -> SettingsError {
+fn invalid_setting(key: &str, problem: impl ToString) -> SettingsError {
     let (key, problem) = (shorten(key), problem.to_string());
     SettingsError { key, problem }
 }
@@ -174,13 +179,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn settings_of_a_newer_program_are_listed_and_sent_back_and_not_taken() {
+    fn unknown_keys_round_trip_but_cannot_be_applied() {
         let own = AdminSettings::from(sample_settings());
         let mut newer = own.clone();
         newer.0.insert("moon_fee_bps".into(), json!(7));
         assert!(newer.entries().contains(&("moon_fee_bps", json!(7))));
         assert_eq!(newer.known().solo_fee_bps, 50);
-        assert_eq!(own.keeping(&newer), newer);
+        assert_eq!(own.with_newer_keys_from(&newer), newer);
         assert_eq!(Settings::try_from(newer).unwrap_err().key, "moon_fee_bps");
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::admin::Source;
-use super::names::SchemeName;
+use super::enums::SchemeName;
 use super::{Decimal, Hash};
 
 /// Counts of stray blocks.
@@ -148,16 +148,17 @@ pub struct DistributionPart {
 
 impl From<view::StrayBlock> for StrayBlock {
     fn from(stray: view::StrayBlock) -> Self {
-        let by = stray.acknowledgement.as_ref();
+        let acknowledgement = stray.acknowledgement.as_ref();
         Self {
             hash: Hash(stray.hash),
             height: stray.height,
             topoheight: stray.topoheight,
             amount_atomic: stray.amount_atomic.into(),
             reported_at_ms: stray.reported_at_ms,
-            acknowledged_by: by.map(|by| by.author.clone()),
-            reason: by.map(|by| by.reason.clone()),
-            acknowledged_at_ms: by.map(|by| by.acknowledged_at_ms),
+            acknowledged_by: acknowledgement.map(|acknowledgement| acknowledgement.author.clone()),
+            reason: acknowledgement.map(|acknowledgement| acknowledgement.reason.clone()),
+            acknowledged_at_ms: acknowledgement
+                .map(|acknowledgement| acknowledgement.acknowledged_at_ms),
         }
     }
 }

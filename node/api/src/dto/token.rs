@@ -2,13 +2,13 @@
 //!
 //! A token's secret appears only in the response to the request that created it.
 
-use raftpool_ledger::view::{self, Beginning};
+use raftpool_ledger::view::{self, RestoreInfo};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Page;
 use super::admin::Source;
-use super::names::ChangeName;
+use super::enums::ChangeName;
 
 /// Response of `/admin/v1/tokens`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -150,15 +150,15 @@ impl From<view::TokenRule> for TokenRule {
 }
 
 impl Token {
-    pub(crate) fn new(token: view::Token, now_ms: u64, beginning: Option<&Beginning>) -> Self {
+    pub(crate) fn new(token: view::Token, now_ms: u64, beginning: Option<&RestoreInfo>) -> Self {
         Self {
-            is_restored: beginning.is_some_and(|began| began.is_after(token.made_at_ms)),
+            is_restored: beginning.is_some_and(|began| began.is_after(token.created_at_ms)),
             id: hex::encode(token.id()),
             is_expired: token.is_expired(now_ms),
             ending: token.ending,
             label: token.label,
             worker: token.worker,
-            made_at_ms: token.made_at_ms,
+            made_at_ms: token.created_at_ms,
             author: token.author,
             expires_at_ms: token.expires_at_ms,
         }

@@ -8,8 +8,8 @@ use raftpool_ledger::worker_state::Presence;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::enums::{ProtocolName, WorkerStateName};
 use super::keys::RejectCounts;
-use super::names::{ProtocolName, WorkerStateName};
 use super::{Decimal, rejects};
 use crate::number::time_ms;
 

@@ -19,7 +19,7 @@ const ENTRIES_MAX: usize = 10_000;
 const CHUNK: usize = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum About {
+pub(super) enum ChangeTopic {
     Blocks,
     Payouts,
 }
@@ -29,7 +29,7 @@ pub(super) enum About {
 pub(super) struct Change {
     /// Log index of the command.
     pub(super) index: u64,
-    pub(super) about: About,
+    pub(super) topic: ChangeTopic,
     /// [`BlockChange`] or [`PayoutChange`] as JSON.
     pub(super) json: String,
 }
@@ -85,7 +85,7 @@ fn block_change(
         change: entry.kind.into(),
         block: Block::read(view, block)?,
     };
-    Ok(told(entry.index, About::Blocks, &change))
+    Ok(encode_change(entry.index, ChangeTopic::Blocks, &change))
 }
 
 fn payout_change(
@@ -101,11 +101,11 @@ fn payout_change(
         change: entry.kind.into(),
         payout: (&redact_payout(view, payout)?).into(),
     };
-    Ok(told(entry.index, About::Payouts, &change))
+    Ok(encode_change(entry.index, ChangeTopic::Payouts, &change))
 }
 
-fn told(index: u64, about: About, change: &impl Serialize) -> Option<Change> {
+fn encode_change(index: u64, topic: ChangeTopic, change: &impl Serialize) -> Option<Change> {
     // Serialization cannot fail: all map keys are strings and all values are representable in JSON.
     let json = to_text(change).ok()?;
-    Some(Change { index, about, json })
+    Some(Change { index, topic, json })
 }

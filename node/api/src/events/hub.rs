@@ -21,13 +21,13 @@ use crate::dto::worker::Worker;
 use crate::json::to_text;
 use crate::reading::{At, Reader};
 use crate::server::connections::Connections;
-use crate::summary::PoolKept;
+use crate::summary::PoolCache;
 
 /// Time between reads, which limits each topic to one message per second.
-const TICK: Duration = Duration::from_secs(1);
+const TICK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Time between polls of the cluster status. Each poll queries every node.
-const NODES_EVERY: Duration = Duration::from_secs(5);
+const NODES_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Number of ticks buffered for slow clients: about one minute.
 const TICKS_KEPT: usize = 64;
@@ -36,13 +36,13 @@ const TICKS_KEPT: usize = 64;
 const WORKERS_MAX: usize = 100;
 
 /// The first event for a miner includes the workers that had a share within this period.
-const NEWS_MS: u64 = 600_000;
+const RECENT_SHARE_MS: u64 = 600_000;
 
 /// State shared by all streams.
 pub(crate) struct Hub {
     pub(super) reader: Reader,
     /// Cached pool summary, shared between streams and ordinary requests.
-    pub(super) pool: Arc<PoolKept>,
+    pub(super) pool: Arc<PoolCache>,
     pub(super) ticks: broadcast::Sender<Arc<Tick>>,
     /// Number of streams watching each address.
     watched: Mutex<HashMap<String, usize>>,
@@ -53,7 +53,7 @@ pub(crate) struct Hub {
     /// Empty before the first poll.
     cluster_id: watch::Sender<String>,
     /// Limits the number of open streams.
-    pub(super) places: Connections,
+    pub(super) slots: Connections,
     /// Identifies the running binary and the site that it serves.
     pub(super) build: String,
     /// Maximum lifetime of a stream.
@@ -79,9 +79,9 @@ pub(super) struct Tick {
 
 /// A miner's state at the previous read, used to detect changes.
 #[derive(Clone, PartialEq, Eq)]
-struct Known {
+struct MinerSnapshot {
     shares: u64,
-    money: [u64; 4],
+    amounts: [u64; 4],
     last_share_ms: u64,
 }
 
@@ -89,9 +89,9 @@ impl Hub {
     /// Spawns the background tasks, which run until `stopped` changes.
     pub(crate) fn start(
         reader: Reader,
-        pool: Arc<PoolKept>,
+        pool: Arc<PoolCache>,
         control: Arc<dyn ClusterControl>,
-        places: Connections,
+        slots: Connections,
         build: String,
         stream_age_max: Duration,
         stopped: watch::Receiver<bool>,
@@ -104,13 +104,13 @@ impl Hub {
             nodes: watch::Sender::new("".into()),
             api_urls: watch::Sender::default(),
             cluster_id: watch::Sender::default(),
-            places,
+            slots,
             build,
             stream_age_max,
             stopped: stopped.clone(),
         });
         tokio::spawn(Arc::clone(&hub).run(stopped.clone()));
-        tokio::spawn(Arc::clone(&hub).look_at_nodes(control, stopped));
+        tokio::spawn(Arc::clone(&hub).poll_nodes(control, stopped));
         hub
     }
 
@@ -129,7 +129,7 @@ impl Hub {
     async fn run(self: Arc<Self>, mut stopped: watch::Receiver<bool>) {
         // Delay the first tick: a node that has just started has no events yet, and other reads to
         // serve.
-        let mut ticks = tokio::time::interval_at(Instant::now() + TICK, TICK);
+        let mut ticks = tokio::time::interval_at(Instant::now() + TICK_INTERVAL, TICK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut events = self.reader.events();
         // The applied index now, and at the time of the last read.
@@ -150,14 +150,16 @@ impl Hub {
                 },
                 _ = stopped.changed() => return,
             }
-            let seen = nodes.has_changed().unwrap_or(false);
-            let seen = seen.then(|| nodes.borrow_and_update().clone());
+            let nodes_update = nodes.has_changed().unwrap_or(false);
+            let nodes_update = nodes_update.then(|| nodes.borrow_and_update().clone());
             match position.filter(|_| read_up_to == Some(applied)) {
-                Some(index) if seen.is_some() => self.tell(index, 0, Looked::quiet(index), seen),
+                Some(index) if nodes_update.is_some() => {
+                    self.publish(index, 0, Update::empty(index), nodes_update)
+                }
                 Some(_) => {}
                 None => {
                     let up_to = applied;
-                    if let Some(index) = self.tick(position, &mut known, seen).await {
+                    if let Some(index) = self.tick(position, &mut known, nodes_update).await {
                         position = Some(index);
                         read_up_to = Some(up_to);
                     }
@@ -170,7 +172,7 @@ impl Hub {
     async fn tick(
         &self,
         position: Option<u64>,
-        known: &mut HashMap<String, Known>,
+        known: &mut HashMap<String, MinerSnapshot>,
         nodes: Option<Arc<str>>,
     ) -> Option<u64> {
         let watched: Vec<String> = lock(&self.watched).keys().cloned().collect();
@@ -187,39 +189,40 @@ impl Hub {
             let from = position.unwrap_or(index);
             // Count subscribers after the view is opened: a stream that opens later reads this
             // state itself.
-            let is_heard = ticks.receiver_count() > 0;
-            let looked = look(view, from, &watched, before, is_heard.then_some(&*pool))?;
-            Ok((index, Some(looked)))
+            let has_subscribers = ticks.receiver_count() > 0;
+            let update =
+                read_update(view, from, &watched, before, has_subscribers.then_some(&*pool))?;
+            Ok((index, Some(update)))
         };
         // Errors are ignored: a busy node retries on the next tick, and an unreadable ledger is
         // already logged.
         let read = self.reader.read(None, query).await.ok()?;
-        let (index, looked) = read.value;
-        let Some(looked) = looked else {
+        let (index, update) = read.value;
+        let Some(update) = update else {
             if nodes.is_some() {
-                self.tell(index, read.ledger_time_ms, Looked::quiet(index), nodes);
+                self.publish(index, read.ledger_time_ms, Update::empty(index), nodes);
             }
             return Some(index);
         };
-        known.clone_from(&looked.known);
-        self.tell(index, read.ledger_time_ms, looked, nodes);
+        known.clone_from(&update.known);
+        self.publish(index, read.ledger_time_ms, update, nodes);
         Some(index)
     }
 
-    fn tell(&self, index: u64, ledger_time_ms: u64, looked: Looked, nodes: Option<Arc<str>>) {
-        let pool = looked.pool.and_then(|value| {
+    fn publish(&self, index: u64, ledger_time_ms: u64, update: Update, nodes: Option<Arc<str>>) {
+        let pool = update.pool.and_then(|value| {
             let at = At { index, ledger_time_ms, value };
             to_text(&at).ok().map(Arc::from)
         });
-        let miners = looked.news.into_iter().filter_map(|news| {
+        let miners = update.news.into_iter().filter_map(|news| {
             let text = to_text(&news).ok()?;
             Some((news.address, Arc::from(text)))
         });
         // Sending fails only if no stream is open.
         let _ = self.ticks.send(Arc::new(Tick {
-            from: looked.from,
+            from: update.from,
             index,
-            changes: looked.changes,
+            changes: update.changes,
             pool,
             nodes,
             miners: miners.collect(),
@@ -228,12 +231,12 @@ impl Hub {
 
     /// Polls the cluster status periodically, for the `nodes` topic and for the API URLs that pages
     /// may fail over to.
-    async fn look_at_nodes(
+    async fn poll_nodes(
         self: Arc<Self>,
         control: Arc<dyn ClusterControl>,
         mut stopped: watch::Receiver<bool>,
     ) {
-        let mut ticks = tokio::time::interval(NODES_EVERY);
+        let mut ticks = tokio::time::interval(NODES_POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
@@ -262,22 +265,22 @@ impl Hub {
     }
 
     /// Watches the given miners until the returned guard is dropped.
-    pub(super) fn watch(self: &Arc<Self>, addresses: &[String]) -> Watched {
+    pub(super) fn watch(self: &Arc<Self>, addresses: &[String]) -> WatchGuard {
         let mut watched = lock(&self.watched);
         for address in addresses {
             *watched.entry(address.clone()).or_default() += 1;
         }
-        Watched { hub: Arc::clone(self), addresses: addresses.to_vec() }
+        WatchGuard { hub: Arc::clone(self), addresses: addresses.to_vec() }
     }
 }
 
 /// Keeps a stream's addresses watched until it is dropped.
-pub(super) struct Watched {
+pub(super) struct WatchGuard {
     hub: Arc<Hub>,
     addresses: Vec<String>,
 }
 
-impl Drop for Watched {
+impl Drop for WatchGuard {
     fn drop(&mut self) {
         let mut watched = lock(&self.hub.watched);
         for address in &self.addresses {
@@ -297,32 +300,32 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// The result of one read.
-struct Looked {
+struct Update {
     /// `changes` contains every change after this index.
     from: u64,
     changes: Vec<Change>,
     pool: Option<Pool>,
     news: Vec<MinerNews>,
-    known: HashMap<String, Known>,
+    known: HashMap<String, MinerSnapshot>,
 }
 
-fn look(
+fn read_update(
     view: &LedgerView<'_>,
     from: u64,
     watched: &[String],
-    before: HashMap<String, Known>,
-    pool: Option<&PoolKept>,
-) -> Result<Looked, StateError> {
+    before: HashMap<String, MinerSnapshot>,
+    pool: Option<&PoolCache>,
+) -> Result<Update, StateError> {
     // This many changes in one second happen only after a snapshot. Streams detect the gap.
     let (from, changes) = match changes_after(view, from)? {
         Some(changes) => (from, changes),
         None => (view.index()?, Vec::new()),
     };
-    let mut looked = Looked {
+    let mut update = Update {
         from,
         changes,
         // Force fresh counts, because this may be the last update for a long time.
-        pool: pool.map(|kept| kept.read(view, Some(view.index()?))).transpose()?,
+        pool: pool.map(|cache| cache.read(view, Some(view.index()?))).transpose()?,
         news: Vec::new(),
         known: before,
     };
@@ -331,22 +334,24 @@ fn look(
         let Some(miner) = view.miner(address)? else {
             continue;
         };
-        let now = Known::of(&miner);
-        let last = looked.known.get(address);
+        let now = MinerSnapshot::of(&miner);
+        let last = update.known.get(address);
         if last == Some(&now) {
             continue;
         }
-        let since_ms = last
-            .map_or_else(|| now.last_share_ms.saturating_sub(NEWS_MS), |last| last.last_share_ms);
-        let news = news_of(view, address, Some(miner), window_score, since_ms)?;
-        looked.news.push(news);
-        looked.known.insert(address.clone(), now);
+        let since_ms = last.map_or_else(
+            || now.last_share_ms.saturating_sub(RECENT_SHARE_MS),
+            |last| last.last_share_ms,
+        );
+        let news = miner_update(view, address, Some(miner), window_score, since_ms)?;
+        update.news.push(news);
+        update.known.insert(address.clone(), now);
     }
-    Ok(looked)
+    Ok(update)
 }
 
-impl Looked {
-    fn quiet(index: u64) -> Self {
+impl Update {
+    fn empty(index: u64) -> Self {
         Self {
             from: index,
             changes: Vec::new(),
@@ -357,11 +362,11 @@ impl Looked {
     }
 }
 
-impl Known {
+impl MinerSnapshot {
     fn of(miner: &view::Miner) -> Self {
         Self {
             shares: miner.shares,
-            money: [
+            amounts: [
                 miner.balance_atomic,
                 miner.in_flight_atomic,
                 miner.paid_atomic.saturating_add(miner.sold_atomic),
@@ -373,13 +378,16 @@ impl Known {
 }
 
 /// Returns a miner's current state for a newly opened stream.
-pub(super) fn first_news(view: &LedgerView<'_>, address: &str) -> Result<MinerNews, StateError> {
+pub(super) fn initial_miner_update(
+    view: &LedgerView<'_>,
+    address: &str,
+) -> Result<MinerNews, StateError> {
     let (miner, window_score) = (view.miner(address)?, view.totals()?.window_score);
-    let since_ms = view.time_ms()?.saturating_sub(NEWS_MS);
-    news_of(view, address, miner, window_score, since_ms)
+    let since_ms = view.time_ms()?.saturating_sub(RECENT_SHARE_MS);
+    miner_update(view, address, miner, window_score, since_ms)
 }
 
-fn news_of(
+fn miner_update(
     view: &LedgerView<'_>,
     address: &str,
     miner: Option<view::Miner>,
@@ -401,6 +409,6 @@ fn news_of(
 }
 
 /// Returns the time at which a stream opened now must close.
-pub(super) fn end_of(hub: &Hub) -> Instant {
+pub(super) fn stream_deadline(hub: &Hub) -> Instant {
     Instant::now() + hub.stream_age_max
 }

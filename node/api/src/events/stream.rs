@@ -15,20 +15,20 @@ use serde::Serialize;
 use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
 
-use super::changes::{About, Change, changes_after};
-use super::hub::{Hub, Tick, Watched, end_of, first_news};
+use super::changes::{Change, ChangeTopic, changes_after};
+use super::hub::{Hub, Tick, WatchGuard, initial_miner_update, stream_deadline};
 use super::topics::Topics;
+use crate::dto::enums::ResetReason;
 use crate::dto::event::{Hello, MinerNews, Ping, Reset};
-use crate::dto::names::ResetReason;
 use crate::dto::pool::Pool;
 use crate::json::to_text;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 use crate::server::connections::Slot;
-use crate::summary::PoolKept;
+use crate::summary::PoolCache;
 
 /// Idle time after which a ping is sent, so that proxies and clients know that the stream is alive.
-const PING_EVERY: Duration = Duration::from_secs(15);
+const PING_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Maximum number of entries by which a client may be ahead of this node after reading from another
 /// one. An ID further ahead is assumed not to belong to this log.
@@ -43,16 +43,16 @@ struct Client {
     /// Every change up to this index has been queued or skipped.
     position: u64,
     /// Whether ticks were missed, so that the client must fetch its data again.
-    is_lost: bool,
+    is_lagging: bool,
     pending: VecDeque<Event>,
-    said_at: Instant,
+    last_sent_at: Instant,
     ends_at: Instant,
-    _watched: Watched,
-    _place: Slot,
+    _watched: WatchGuard,
+    _slot: Slot,
 }
 
 /// The data sent when a stream opens.
-struct Beginning {
+struct InitialState {
     index: u64,
     /// `None` if there are too many to replay.
     changes: Option<Vec<Change>>,
@@ -74,7 +74,7 @@ pub(crate) async fn open(
     topics: Topics,
     last_id: Option<u64>,
 ) -> Result<impl Stream<Item = Result<Event, Infallible>> + Send + 'static, Problem> {
-    let place = hub.places.admit(ip).ok_or_else(|| {
+    let slot = hub.slots.admit(ip).ok_or_else(|| {
         let detail = "close another stream from this IP address, or try another node";
         Problem::new(problem::TOO_MANY_STREAMS, detail).retry_after(10)
     })?;
@@ -82,9 +82,9 @@ pub(crate) async fn open(
     let (ticks, watched) = (hub.ticks.subscribe(), hub.watch(&topics.miners));
     let wanted = topics.clone();
     let pool = Arc::clone(&hub.pool);
-    let query = move |view: &LedgerView<'_>| begin(view, &pool, &wanted, last_id);
-    let mut beginning = hub.reader.read(None, query).await?.value;
-    if let Some(pool) = &mut beginning.pool {
+    let query = move |view: &LedgerView<'_>| read_initial_state(view, &pool, &wanted, last_id);
+    let mut initial = hub.reader.read(None, query).await?.value;
+    if let Some(pool) = &mut initial.pool {
         pool.value.expire_price(now_ms);
     }
     let mut client = Client {
@@ -92,56 +92,58 @@ pub(crate) async fn open(
         topics,
         ticks,
         stopped: hub.stopped.clone(),
-        position: beginning.index,
-        is_lost: false,
+        position: initial.index,
+        is_lagging: false,
         pending: VecDeque::new(),
-        said_at: Instant::now(),
-        ends_at: end_of(hub),
+        last_sent_at: Instant::now(),
+        ends_at: stream_deadline(hub),
         _watched: watched,
-        _place: place,
+        _slot: slot,
     };
-    client.greet(node_id, beginning, last_id);
+    client.push_initial_events(node_id, initial, last_id);
     Ok(stream::unfold(client, Client::next))
 }
 
-fn begin(
+fn read_initial_state(
     view: &LedgerView<'_>,
-    pool: &PoolKept,
+    pool: &PoolCache,
     topics: &Topics,
     last_id: Option<u64>,
-) -> Result<Beginning, StateError> {
+) -> Result<InitialState, StateError> {
     let (index, ledger_time_ms) = (view.index()?, view.time_ms()?);
     let miners = topics.miners.iter();
-    Ok(Beginning {
+    Ok(InitialState {
         index,
         changes: changes_after(view, last_id.unwrap_or(index))?,
         pool: match topics.pool {
             true => Some(At { index, ledger_time_ms, value: pool.read(view, None)? }),
             false => None,
         },
-        miners: miners.map(|address| first_news(view, address)).collect::<Result<_, _>>()?,
+        miners: miners
+            .map(|address| initial_miner_update(view, address))
+            .collect::<Result<_, _>>()?,
     })
 }
 
 impl Client {
-    fn greet(&mut self, node_id: u64, beginning: Beginning, last_id: Option<u64>) {
-        let index = beginning.index;
+    fn push_initial_events(&mut self, node_id: u64, initial: InitialState, last_id: Option<u64>) {
+        let index = initial.index;
         let hello = Hello { node_id, index, build: self.hub.build.clone() };
         // No event ID, because the missed changes have not been sent yet.
         self.push(None, "hello", &json(&hello));
         self.position = last_id.unwrap_or(index);
         let ahead = last_id.map_or(0, |last_id| last_id.saturating_sub(index));
-        match beginning.changes {
+        match initial.changes {
             _ if ahead > AHEAD_MAX => self.reset(index, ResetReason::TooNew),
             None => self.reset(index, ResetReason::TooOld),
             Some(changes) => {
-                self.tell(&changes);
+                self.push_changes(&changes);
                 // A client that is ahead has received changes from another node that this one has
                 // not applied yet.
                 self.position = index.max(last_id.unwrap_or(0));
             }
         }
-        if let Some(pool) = &beginning.pool {
+        if let Some(pool) = &initial.pool {
             self.push(Some(self.position), "pool", &json(pool));
         }
         if self.topics.nodes {
@@ -150,7 +152,7 @@ impl Client {
                 self.push(Some(self.position), "nodes", &nodes);
             }
         }
-        for news in &beginning.miners {
+        for news in &initial.miners {
             self.push(Some(self.position), "miner", &json(news));
         }
     }
@@ -158,10 +160,10 @@ impl Client {
     async fn next(mut self) -> Option<(Result<Event, Infallible>, Self)> {
         loop {
             if let Some(event) = self.pending.pop_front() {
-                self.said_at = Instant::now();
+                self.last_sent_at = Instant::now();
                 return Some((Ok(event), self));
             }
-            let ping_at = self.said_at + PING_EVERY;
+            let ping_at = self.last_sent_at + PING_INTERVAL;
             tokio::select! {
                 _ = self.stopped.changed() => return None,
                 () = tokio::time::sleep_until(self.ends_at) => return None,
@@ -170,22 +172,22 @@ impl Client {
                     self.push(Some(index), "ping", &json(&Ping { index }));
                 }
                 tick = self.ticks.recv() => match tick {
-                    Ok(tick) => self.follow(&tick).await,
-                    Err(broadcast::error::RecvError::Lagged(_)) => self.is_lost = true,
+                    Ok(tick) => self.handle_tick(&tick).await,
+                    Err(broadcast::error::RecvError::Lagged(_)) => self.is_lagging = true,
                     Err(broadcast::error::RecvError::Closed) => return None,
                 },
             }
         }
     }
 
-    async fn follow(&mut self, tick: &Tick) {
-        if self.is_lost {
-            self.is_lost = false;
+    async fn handle_tick(&mut self, tick: &Tick) {
+        if self.is_lagging {
+            self.is_lagging = false;
             self.reset(tick.index, ResetReason::TooSlow);
         } else if self.position < tick.from {
             self.catch_up(tick).await;
         } else {
-            self.tell(&tick.changes);
+            self.push_changes(&tick.changes);
             self.position = self.position.max(tick.index);
         }
         // Skip snapshots that are older than the client's position.
@@ -213,7 +215,7 @@ impl Client {
         match self.hub.reader.read(None, query).await {
             Ok(At { value: Some(mut changes), .. }) => {
                 changes.retain(|change| change.index <= until);
-                self.tell(&changes);
+                self.push_changes(&changes);
                 self.position = until;
             }
             _ => self.reset(until, ResetReason::TooOld),
@@ -223,23 +225,23 @@ impl Client {
     /// Queues the changes after this stream's position. Consecutive changes of one topic share a
     /// message whose ID is the last change's index, so a client that disconnects knows its exact
     /// position.
-    fn tell(&mut self, changes: &[Change]) {
+    fn push_changes(&mut self, changes: &[Change]) {
         let is_wanted = |change: &&Change| {
-            let is_topic = match change.about {
-                About::Blocks => self.topics.blocks,
-                About::Payouts => self.topics.payouts,
+            let is_topic = match change.topic {
+                ChangeTopic::Blocks => self.topics.blocks,
+                ChangeTopic::Payouts => self.topics.payouts,
             };
             is_topic && change.index > self.position
         };
         let wanted: Vec<&Change> = changes.iter().filter(is_wanted).collect();
-        for run in wanted.chunk_by(|a, b| a.about == b.about) {
+        for run in wanted.chunk_by(|a, b| a.topic == b.topic) {
             let (Some(first), Some(last)) = (run.first(), run.last()) else {
                 continue;
             };
             let items: Vec<&str> = run.iter().map(|change| change.json.as_str()).collect();
-            let name = match first.about {
-                About::Blocks => "blocks",
-                About::Payouts => "payouts",
+            let name = match first.topic {
+                ChangeTopic::Blocks => "blocks",
+                ChangeTopic::Payouts => "payouts",
             };
             let data = format!("{{\"items\":[{}]}}", items.join(","));
             self.push(Some(last.index), name, &data);

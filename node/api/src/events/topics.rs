@@ -2,9 +2,9 @@
 
 use utoipa::openapi::Object;
 
-use crate::parameters::{Cursor, Kind};
+use crate::input::{is_address, shorten};
+use crate::parameters::{Cursor, ParamValue};
 use crate::problem::Problem;
-use crate::typed::{is_address, shorten};
 
 /// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;
@@ -25,9 +25,9 @@ impl Default for Topics {
 }
 
 /// Parsed from a comma-separated list.
-impl Kind for Topics {
-    fn form() -> Object {
-        Cursor::form()
+impl ParamValue for Topics {
+    fn param_schema() -> Object {
+        Cursor::param_schema()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
@@ -68,15 +68,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_are_a_list_of_known_words() {
+    fn parses_known_topics_and_rejects_others() {
         let read = |text| Topics::read("topics", text);
         let topics = read("blocks,miner:xel:b,miner:xel:a,miner:xel:b").unwrap();
         assert!(topics.blocks && !topics.pool && !topics.payouts && !topics.nodes);
         assert_eq!(topics.miners, ["xel:a", "xel:b"]);
-        let usual = Topics::default();
-        assert!(usual.pool && usual.blocks && usual.payouts && !usual.nodes);
-        for wrong in ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL"] {
-            assert!(read(wrong).is_err(), "{wrong}");
+        let defaults = Topics::default();
+        assert!(defaults.pool && defaults.blocks && defaults.payouts && !defaults.nodes);
+        for invalid in ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL"] {
+            assert!(read(invalid).is_err(), "{invalid}");
         }
         let many = "miner:a,miner:b,miner:c,miner:d,miner:e";
         assert!(read(many).is_err());

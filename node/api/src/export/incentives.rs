@@ -149,7 +149,7 @@ pub(super) fn export_bonuses(
             pool_work: bonus.pool_work.into(),
             mark_work: bonus.mark_work.into(),
             shared_work: bonus.shared_work.into(),
-            pot_atomic: bonus.pot_atomic.into(),
+            pot_atomic: bonus.bonus_pool_atomic.into(),
             pot_min_atomic: bonus.rules.pot_min_atomic.into(),
             paid_atomic: bonus.paid_atomic.into(),
             is_done: done.contains(&day),

@@ -46,20 +46,20 @@ impl Selection {
 
     /// Returns the entry with only the selected amounts, or `None` if it is not selected.
     pub(crate) fn entry(&self, mut entry: JournalEntry) -> Option<JournalEntry> {
-        let is_about = |wanted: Option<u64>, found| wanted.is_none() || wanted == found;
-        let is_wanted = is_about(self.block_number, entry.block_number)
-            && is_about(self.payout_id, entry.payout_id)
+        let matches_id = |wanted: Option<u64>, found| wanted.is_none() || wanted == found;
+        let is_selected = matches_id(self.block_number, entry.block_number)
+            && matches_id(self.payout_id, entry.payout_id)
             && self.since_ms.is_none_or(|since| entry.time_ms >= since)
             && !self.ends_before(&entry);
-        if !is_wanted {
+        if !is_selected {
             return None;
         }
-        self.narrow(&mut entry.amounts).then_some(entry)
+        self.retain_selected(&mut entry.amounts).then_some(entry)
     }
 
     /// Returns a line of a selected entry with only the selected amounts, or `None` if none remain.
     pub(crate) fn line(&self, mut line: JournalLine) -> Option<JournalLine> {
-        self.narrow(&mut line.amounts).then_some(line)
+        self.retain_selected(&mut line.amounts).then_some(line)
     }
 
     /// If a miner is selected, returns `Some` with its line in the entry, if any. Otherwise returns
@@ -80,7 +80,7 @@ impl Selection {
 
     /// Removes the amounts that are not selected. Returns false if an account is selected and has
     /// no amount.
-    fn narrow(&self, amounts: &mut BTreeMap<Account, i64>) -> bool {
+    fn retain_selected(&self, amounts: &mut BTreeMap<Account, i64>) -> bool {
         match self.account {
             None => true,
             Some(wanted) => {

@@ -5,22 +5,22 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::change_workers::Place;
 use raftpool_ledger::command::{self, Group, Prefix, WorkerId};
 use raftpool_ledger::groups::WORKERS_PER_CHANGE_MAX;
-use raftpool_ledger::text::{WORKER_CHARS_MAX, is_of_worker};
+use raftpool_ledger::text::{WORKER_CHARS_MAX, is_worker_char};
 use raftpool_ledger::users::LABEL_BYTES_MAX;
 use raftpool_ledger::view::User;
 
-use super::given::{OfGroup, address, new_id, wrong};
+use super::params::{OfGroup, address, invalid_field, new_id};
 use super::reads::unknown_group;
 use crate::accounts::Caller;
 use crate::dto::group::{
     ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup,
 };
+use crate::input::{shorten, trimmed};
 use crate::naming;
-use crate::parameters::Asked;
-use crate::parameters::places::Named;
-use crate::private::{Given, created, done, of_body};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::PathParams;
+use crate::private::{JsonBody, created, no_content, parse_body};
 use crate::problem::Problem;
-use crate::typed::{shorten, trimmed};
 
 /// Creates a group.
 #[utoipa::path(
@@ -32,16 +32,16 @@ use crate::typed::{shorten, trimmed};
     security(("account" = []))
 )]
 pub(super) async fn make_group(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<MakeGroup>,
+    body: JsonBody<MakeGroup>,
 ) -> Result<Response, Problem> {
-    let given = of_body(body)?;
-    let id = new_id(&*caller.desk.issuer);
+    let request = parse_body(body)?;
+    let id = new_id(&*caller.service.issuer);
     let group = Group {
         id,
-        name: group_name(&given.name)?,
-        prefixes: prefixes(&caller.record, given.prefixes)?,
+        name: group_name(&request.name)?,
+        prefixes: prefixes(&caller.record, request.prefixes)?,
     };
     let index = caller.change(Change::MakeGroup(group)).await?;
     Ok(created(index, &GroupMade { index, id }))
@@ -58,20 +58,20 @@ pub(super) async fn make_group(
     security(("account" = []))
 )]
 pub(super) async fn change_group(
-    Named(id): Named<OfGroup>,
-    _: Asked,
+    PathParams(id): PathParams<OfGroup>,
+    _: QueryParams,
     caller: Caller,
-    body: Given<ChangeGroup>,
+    body: JsonBody<ChangeGroup>,
 ) -> Result<Response, Problem> {
-    let given = of_body(body)?;
-    let mut group = known_group(&caller, id).await?;
-    if let Some(name) = given.name {
+    let request = parse_body(body)?;
+    let mut group = find_group(&caller, id).await?;
+    if let Some(name) = request.name {
         group.name = group_name(&name)?;
     }
-    if let Some(given) = given.prefixes {
-        group.prefixes = prefixes(&caller.record, given)?;
+    if let Some(request) = request.prefixes {
+        group.prefixes = prefixes(&caller.record, request)?;
     }
-    Ok(done(caller.change(Change::ChangeGroup(group)).await?))
+    Ok(no_content(caller.change(Change::ChangeGroup(group)).await?))
 }
 
 /// Deletes a group. Its workers keep mining and retain their history and private names.
@@ -84,12 +84,12 @@ pub(super) async fn change_group(
     security(("account" = []))
 )]
 pub(super) async fn delete_group(
-    Named(id): Named<OfGroup>,
-    _: Asked,
+    PathParams(id): PathParams<OfGroup>,
+    _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    known_group(&caller, id).await?;
-    Ok(done(caller.change(Change::DeleteGroup(id)).await?))
+    find_group(&caller, id).await?;
+    Ok(no_content(caller.change(Change::DeleteGroup(id)).await?))
 }
 
 /// Assigns workers to a group, sets their private names, or hides or unhides them.
@@ -102,42 +102,42 @@ pub(super) async fn delete_group(
     security(("account" = []))
 )]
 pub(super) async fn change_workers(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<ChangeWorkers>,
+    body: JsonBody<ChangeWorkers>,
 ) -> Result<Response, Problem> {
-    let given = of_body(body)?;
-    let count = given.workers.len();
+    let request = parse_body(body)?;
+    let count = request.workers.len();
     if !(1..=WORKERS_PER_CHANGE_MAX).contains(&count) {
-        return Err(wrong(
+        return Err(invalid_field(
             "workers",
             format!("must list 1 to {WORKERS_PER_CHANGE_MAX} workers, got {count}"),
         ));
     }
-    let place = match (given.group, given.by_prefix == Some(true)) {
-        (Some(_), true) => return Err(wrong("by_prefix", "cannot be combined with group")),
+    let assignment = match (request.group, request.by_prefix == Some(true)) {
+        (Some(_), true) => return Err(invalid_field("by_prefix", "cannot be combined with group")),
         (Some(group), false) => Some(Place::GroupId(group)),
         (None, is_by_prefix) => is_by_prefix.then_some(Place::ByPrefix(true)),
     };
-    let name = given.private_name.map(|name| label("private_name", &name));
-    if place.is_none() && name.is_none() && given.is_cleared.is_none() {
-        let why = "specify at least one of group, by_prefix, private_name and is_cleared";
-        return Err(wrong("workers", why));
+    let name = request.private_name.map(|name| label("private_name", &name));
+    if assignment.is_none() && name.is_none() && request.is_cleared.is_none() {
+        let reason = "specify at least one of group, by_prefix, private_name and is_cleared";
+        return Err(invalid_field("workers", reason));
     }
     let mut workers = Vec::with_capacity(count);
-    for named in given.workers {
+    for target in request.workers {
         workers.push(WorkerId {
-            miner: address(&caller.record, Some(&named.address))?,
-            worker: trimmed(&named.worker).to_owned(),
+            miner: address(&caller.record, Some(&target.address))?,
+            worker: trimmed(&target.worker).to_owned(),
         });
     }
     let change = command::ChangeWorkers {
         workers,
-        place,
+        place: assignment,
         name: name.transpose()?,
-        is_cleared: given.is_cleared,
+        is_cleared: request.is_cleared,
     };
-    Ok(done(caller.change(Change::ChangeWorkers(change)).await?))
+    Ok(no_content(caller.change(Change::ChangeWorkers(change)).await?))
 }
 
 /// Hides all workers that have been offline since a given time. A hidden worker reappears with its
@@ -151,56 +151,58 @@ pub(super) async fn change_workers(
     security(("account" = []))
 )]
 pub(super) async fn clear_workers(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<ClearWorkers>,
+    body: JsonBody<ClearWorkers>,
 ) -> Result<Response, Problem> {
-    let given = of_body(body)?;
+    let request = parse_body(body)?;
     let clear = command::ClearWorkers {
-        miner: address(&caller.record, given.address.as_deref())?,
-        silent_since_ms: given.silent_since_ms.min(caller.desk.clock.now_ms()),
+        miner: address(&caller.record, request.address.as_deref())?,
+        silent_since_ms: request.silent_since_ms.min(caller.service.clock.now_ms()),
     };
-    Ok(done(caller.change(Change::ClearWorkers(clear)).await?))
+    Ok(no_content(caller.change(Change::ClearWorkers(clear)).await?))
 }
 
-async fn known_group(caller: &Caller, id: u64) -> Result<Group, Problem> {
+async fn find_group(caller: &Caller, id: u64) -> Result<Group, Problem> {
     let user = caller.user;
     let found = caller
-        .desk
+        .service
         .reader
         .read(None, move |view| Ok(view.groups(user)?.into_iter().find(|group| group.id == id)));
     Ok(found.await?.or_not_found(|| unknown_group(id))?.value)
 }
 
-fn label(field: &str, typed: &str) -> Result<String, Problem> {
-    let label = naming::label(typed).map_err(|_| wrong(field, "must be a single line of text"))?;
+fn label(field: &str, input: &str) -> Result<String, Problem> {
+    let label =
+        naming::label(input).map_err(|_| invalid_field(field, "must be a single line of text"))?;
     match label.len() {
         ..=LABEL_BYTES_MAX => Ok(label),
-        bytes => {
-            Err(wrong(field, format!("is {bytes} bytes long; the maximum is {LABEL_BYTES_MAX}")))
-        }
+        bytes => Err(invalid_field(
+            field,
+            format!("is {bytes} bytes long; the maximum is {LABEL_BYTES_MAX}"),
+        )),
     }
 }
 
-fn group_name(typed: &str) -> Result<String, Problem> {
-    let name = Some(label("name", typed)?).filter(|name| !name.is_empty());
-    name.ok_or_else(|| wrong("name", "a group name is required"))
+fn group_name(input: &str) -> Result<String, Problem> {
+    let name = Some(label("name", input)?).filter(|name| !name.is_empty());
+    name.ok_or_else(|| invalid_field("name", "a group name is required"))
 }
 
 /// Validates name prefixes. A trailing `*` is stripped, because users write `rack1-*` for `rack1-`.
 /// A prefix that cannot match any worker name is rejected, since it would silently have no effect.
-fn prefixes(user: &User, given: Vec<GroupPrefix>) -> Result<Vec<Prefix>, Problem> {
-    let prefix = |given: GroupPrefix| {
-        let text = trimmed(&given.text).trim_end_matches('*');
-        if text.len() > WORKER_CHARS_MAX || !text.chars().all(is_of_worker) {
-            let why = format!(
+fn prefixes(user: &User, request: Vec<GroupPrefix>) -> Result<Vec<Prefix>, Problem> {
+    let prefix = |request: GroupPrefix| {
+        let text = trimmed(&request.text).trim_end_matches('*');
+        if text.len() > WORKER_CHARS_MAX || !text.chars().all(is_worker_char) {
+            let reason = format!(
                 "\"{}\" cannot match any worker: worker names consist of up to {WORKER_CHARS_MAX} \
                  letters, digits and the characters -_.:@",
                 shorten(text)
             );
-            return Err(wrong("prefixes", why));
+            return Err(invalid_field("prefixes", reason));
         }
-        Ok(Prefix { miner: address(user, given.address.as_deref())?, text: text.to_owned() })
+        Ok(Prefix { miner: address(user, request.address.as_deref())?, text: text.to_owned() })
     };
-    given.into_iter().map(prefix).collect()
+    request.into_iter().map(prefix).collect()
 }

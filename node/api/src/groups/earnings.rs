@@ -5,7 +5,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery, Span};
 
-use super::series::{Part, Spans};
+use super::series::{GroupSlice, Spans};
 use crate::dto::group::{GroupDay, GroupEarnings};
 use crate::readers::Credits;
 
@@ -20,7 +20,7 @@ const LINES_READ_MAX: usize = 50_000;
 impl GroupEarnings {
     pub(super) fn read(
         view: &LedgerView<'_>,
-        parts: &[Part<'_>],
+        parts: &[GroupSlice<'_>],
         is_complete: bool,
         now_ms: u64,
     ) -> Result<Self, StateError> {
@@ -35,17 +35,21 @@ impl GroupEarnings {
             sources.push((Work::read(view, part, query)?, Credits::for_work(part.address)));
         }
         let (mut items, mut lines_left) = (Vec::new(), LINES_READ_MAX);
-        'days: for back in 0..DAYS {
-            let start_ms = today.saturating_sub(back) * DAY_MS;
-            let (mut done, mut earned) = (0_u128, 0_u128);
+        'days: for days_ago in 0..DAYS {
+            let start_ms = today.saturating_sub(days_ago) * DAY_MS;
+            let (mut group_work, mut earned) = (0_u128, 0_u128);
             for (work, credits) in &mut sources {
                 let Some(credited) = credits.take_since(view, start_ms, &mut lines_left)? else {
                     break 'days;
                 };
-                done = done.saturating_add(work.of_group(start_ms));
-                earned += work.part_of(credited, start_ms);
+                group_work = group_work.saturating_add(work.group_work_on(start_ms));
+                earned += work.group_share(credited, start_ms);
             }
-            items.push(GroupDay { start_ms, work: done.into(), earned_atomic: earned.into() });
+            items.push(GroupDay {
+                start_ms,
+                work: group_work.into(),
+                earned_atomic: earned.into(),
+            });
         }
         Ok(Self { is_shortened: (items.len() as u64) < DAYS, items, is_complete })
     }
@@ -56,13 +60,13 @@ struct Work {
     group: Spans,
     address: Vec<Span>,
     /// Lifetime work of the group and of the address.
-    ever: (u128, u128),
+    lifetime: (u128, u128),
 }
 
 impl Work {
     fn read(
         view: &LedgerView<'_>,
-        part: &Part<'_>,
+        part: &GroupSlice<'_>,
         query: SeriesQuery,
     ) -> Result<Self, StateError> {
         let mut group = Spans::new();
@@ -71,21 +75,22 @@ impl Work {
         Ok(Self {
             group,
             address: view.miner_series(part.address, query)?.unwrap_or_default(),
-            ever: (part.work, miner.work),
+            lifetime: (part.work, miner.work),
         })
     }
 
-    fn of_group(&self, start_ms: u64) -> u128 {
+    fn group_work_on(&self, start_ms: u64) -> u128 {
         self.group.get(&start_ms).map_or(0, |day| day.work)
     }
 
     /// Returns the group's share of a day's credits, rounded down; the remainder is not shown in
     /// any group. Blocks still pay after work has stopped, so a day without work uses the last day
     /// that had work.
-    fn part_of(&self, credited_atomic: u64, start_ms: u64) -> u128 {
+    fn group_share(&self, credited_atomic: u64, start_ms: u64) -> u128 {
         let mut days = self.address.iter();
         let day = days.rfind(|day| day.start_ms <= start_ms && day.work > 0);
-        let (part, whole) = day.map_or(self.ever, |day| (self.of_group(day.start_ms), day.work));
+        let (part, whole) =
+            day.map_or(self.lifetime, |day| (self.group_work_on(day.start_ms), day.work));
         // Truncate both values to the 64 most significant bits of `whole`, so that the product
         // fits.
         let excess = u64::BITS.saturating_sub(whole.leading_zeros());

@@ -4,17 +4,17 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
 use raftpool_ledger::worker_state::Presence;
 
-use super::roster::{WORKERS_READ_MAX, addresses_of, group_of};
+use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::dto::Page;
 use crate::dto::group::AccountWorker;
-use crate::dto::word::Words;
+use crate::dto::open_enum::ApiEnum;
 use crate::dto::worker::{OfflineAfter, WorkerHealth};
 use crate::parameters::shared::ByName;
-use crate::parameters::{Address, takes};
+use crate::parameters::{Address, query_params};
 
-const WORKERS_AT_ONCE: usize = 500;
+const WORKERS_PER_READ: usize = 500;
 
-takes! {
+query_params! {
     /// Which of an account's workers.
     WorkersWanted {
         /// Return only workers in this group; 0 selects workers that are not in any group.
@@ -25,28 +25,28 @@ takes! {
         search: Option<String>,
         /// Return only workers in this state. By default, all workers that are not hidden are
         /// returned.
-        only: Option<Sort>,
+        only: Option<WorkerFilter>,
         ..page: ByName
     }
 }
 
 /// The state by which workers are filtered. Every worker is in exactly one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Sort {
+pub(crate) enum WorkerFilter {
     Active,
     Offline,
     Cleared,
 }
 
-impl Words for Sort {
+impl ApiEnum for WorkerFilter {
     const NAME: &'static str = "WorkerSort";
-    const ABOUT: &'static str = "Whether a worker is online, offline or hidden.";
+    const DESCRIPTION: &'static str = "Whether a worker is online, offline or hidden.";
 
     fn all() -> impl Iterator<Item = Self> {
         [Self::Active, Self::Offline, Self::Cleared].into_iter()
     }
 
-    fn word(self) -> &'static str {
+    fn wire_name(self) -> &'static str {
         match self {
             Self::Active => "active",
             Self::Offline => "offline",
@@ -68,55 +68,58 @@ impl WorkersWanted {
         let now_ms = now_ms.max(view.time_ms()?);
         let search = self.search.as_deref().map(|text| text.trim().to_lowercase());
         let cursor = self.page.after.as_deref().unwrap_or_default();
-        let (first, behind) = cursor.split_once('/').unwrap_or((cursor, ""));
-        let (mut items, mut looked_at) = (Vec::new(), 0);
-        let mut last = (first, behind.to_owned());
+        let (after_address, after_worker) = cursor.split_once('/').unwrap_or((cursor, ""));
+        let (mut items, mut scanned) = (Vec::new(), 0);
+        let mut last = (after_address, after_worker.to_owned());
         let addresses = addresses_of(view, user, self.address.as_deref()).into_iter();
-        for address in addresses.filter(|address| *address >= first) {
+        for address in addresses.filter(|address| *address >= after_address) {
             let mut has_more = true;
             while has_more {
                 let after = (last.0 == address).then_some(last.1.as_str());
-                let workers = view.user_workers(user, address, after, WORKERS_AT_ONCE)?;
-                has_more = workers.len() == WORKERS_AT_ONCE;
-                for seen in workers {
-                    let presence = view.presence(address, &seen.worker, now_ms, offline)?;
-                    let fits = self.fits(&seen, search.as_deref(), &presence);
-                    if (fits && items.len() == self.page.limit) || looked_at == WORKERS_READ_MAX {
-                        return Ok(Page::up_to(items, Some(format!("{}/{}", last.0, last.1))));
+                let workers = view.user_workers(user, address, after, WORKERS_PER_READ)?;
+                has_more = workers.len() == WORKERS_PER_READ;
+                for entry in workers {
+                    let presence = view.presence(address, &entry.worker, now_ms, offline)?;
+                    let is_match = self.is_match(&entry, search.as_deref(), &presence);
+                    if (is_match && items.len() == self.page.limit) || scanned == WORKERS_READ_MAX {
+                        return Ok(Page::with_cursor(
+                            items,
+                            Some(format!("{}/{}", last.0, last.1)),
+                        ));
                     }
-                    looked_at += 1;
-                    last = (address, seen.worker.name.clone());
-                    if fits {
+                    scanned += 1;
+                    last = (address, entry.worker.name.clone());
+                    if is_match {
                         items.push(AccountWorker {
                             address: address.to_owned(),
                             health: WorkerHealth::read(
                                 view,
                                 address,
-                                seen.worker,
+                                entry.worker,
                                 now_ms,
                                 offline,
                             )?,
-                            private_name: seen.name,
-                            group: seen.group_id,
-                            is_placed: seen.is_placed,
-                            is_cleared: seen.is_cleared,
+                            private_name: entry.name,
+                            group: entry.group_id,
+                            is_placed: entry.is_assigned,
+                            is_cleared: entry.is_cleared,
                         });
                     }
                 }
             }
         }
-        Ok(Page::up_to(items, None))
+        Ok(Page::with_cursor(items, None))
     }
 
-    fn fits(&self, seen: &UserWorker, search: Option<&str>, presence: &Presence) -> bool {
-        let sort = match (seen.is_cleared, *presence == Presence::Online) {
-            (true, _) => Sort::Cleared,
-            (false, true) => Sort::Active,
-            (false, false) => Sort::Offline,
+    fn is_match(&self, entry: &UserWorker, search: Option<&str>, presence: &Presence) -> bool {
+        let state = match (entry.is_cleared, *presence == Presence::Online) {
+            (true, _) => WorkerFilter::Cleared,
+            (false, true) => WorkerFilter::Active,
+            (false, false) => WorkerFilter::Offline,
         };
-        let mut names = seen.name.iter().chain([&seen.worker.name]);
-        self.only.map_or(!seen.is_cleared, |only| only == sort)
-            && self.group.is_none_or(|group| group == group_of(seen))
+        let mut names = entry.name.iter().chain([&entry.worker.name]);
+        self.only.map_or(!entry.is_cleared, |only| only == state)
+            && self.group.is_none_or(|group| group == group_of(entry))
             && search.is_none_or(|text| names.any(|name| name.to_lowercase().contains(text)))
     }
 }

@@ -9,15 +9,15 @@ use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 
-use super::roster::addresses_of;
-use super::series::Part;
+use super::series::GroupSlice;
+use super::worker_list::addresses_of;
 use crate::accounts::Caller;
 use crate::app::App;
 use crate::dto::group::{GroupEarnings, GroupSeries};
 use crate::dto::payout::{AccountPayouts, MinerPayout};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::parameters::shared::Stretch;
-use crate::private::not_kept;
+use crate::private::uncached;
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -39,15 +39,15 @@ const PAYOUTS_MAX: usize = 10;
 )]
 pub(super) async fn account_series(
     State(app): State<App>,
-    asked: Asked<Stretch>,
+    params: QueryParams<Stretch>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (id, query) = (caller.user, asked.by.query());
-    let found = app.downloads.read(asked.min_index, move |view| {
+    let (id, query) = (caller.user, params.params.query());
+    let found = app.downloads.read(params.min_index, move |view| {
         let user = view.user(id)?.unwrap_or_default();
-        GroupSeries::read(view, &Part::whole(view, &user)?, true, query)
+        GroupSeries::read(view, &GroupSlice::whole(view, &user)?, true, query)
     });
-    Ok(not_kept(found.await?))
+    Ok(uncached(found.await?))
 }
 
 /// Returns the earnings of all of the account's addresses for today and the previous 7 days.
@@ -64,15 +64,15 @@ pub(super) async fn account_series(
 )]
 pub(super) async fn account_earnings(
     State(app): State<App>,
-    asked: Asked,
+    params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (id, now_ms) = (caller.user, app.clock.now_ms());
-    let found = app.downloads.read(asked.min_index, move |view| {
+    let found = app.downloads.read(params.min_index, move |view| {
         let user = view.user(id)?.unwrap_or_default();
-        GroupEarnings::read(view, &Part::whole(view, &user)?, true, now_ms)
+        GroupEarnings::read(view, &GroupSlice::whole(view, &user)?, true, now_ms)
     });
-    Ok(not_kept(found.await?))
+    Ok(uncached(found.await?))
 }
 
 /// Lists the 10 most recent payouts to any of the account's addresses.
@@ -89,14 +89,14 @@ pub(super) async fn account_earnings(
 )]
 pub(super) async fn account_payouts(
     State(app): State<App>,
-    asked: Asked,
+    params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let id = caller.user;
-    let found = app.reader.read(asked.min_index, move |view| {
+    let found = app.reader.read(params.min_index, move |view| {
         recent_payouts(view, &view.user(id)?.unwrap_or_default())
     });
-    Ok(not_kept(found.await?))
+    Ok(uncached(found.await?))
 }
 
 fn recent_payouts(view: &LedgerView<'_>, user: &User) -> Result<AccountPayouts, StateError> {

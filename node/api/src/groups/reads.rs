@@ -8,23 +8,23 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User};
 
-use super::given::OfGroup;
 use super::listing::WorkersWanted;
-use super::roster::{Roster, UNGROUPED};
-use super::series::Part;
+use super::params::OfGroup;
+use super::series::GroupSlice;
+use super::worker_list::{UNGROUPED, WorkerList};
 use crate::accounts::Caller;
 use crate::app::App;
 use crate::dto::Page;
 use crate::dto::group::{AccountWorker, GroupEarnings, GroupSeries, Groups};
-use crate::parameters::places::Named;
+use crate::input::trimmed;
+use crate::parameters::path_params::PathParams;
 use crate::parameters::shared::Stretch;
-use crate::parameters::{Address, Asked, takes};
-use crate::private::not_kept;
+use crate::parameters::{Address, QueryParams, query_params};
+use crate::private::uncached;
 use crate::problem::Problem;
 use crate::reading::At;
-use crate::typed::trimmed;
 
-takes! {
+query_params! {
     /// Which workers are added up.
     Within {
         /// Include only workers of this address.
@@ -32,7 +32,7 @@ takes! {
     }
 }
 
-takes! {
+query_params! {
     /// A stretch of a group's series.
     GroupsStretch {
         /// Include only workers of this address.
@@ -52,17 +52,17 @@ takes! {
 )]
 pub(super) async fn groups(
     State(app): State<App>,
-    asked: Asked<Within>,
+    params: QueryParams<Within>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (only, now_ms) = (asked.by.address, app.clock.now_ms());
+    let (only_address, now_ms) = (params.params.address, app.clock.now_ms());
     let offline = app.offline_after();
-    check_followed(&caller, only.as_deref())?;
-    let found = app.reader.read(asked.min_index, move |view| {
+    check_tracked(&caller, only_address.as_deref())?;
+    let found = app.reader.read(params.min_index, move |view| {
         let user = view.user(caller.user)?.unwrap_or_default();
-        Groups::read(view, &user, only.as_deref(), now_ms, offline)
+        Groups::read(view, &user, only_address.as_deref(), now_ms, offline)
     });
-    Ok(not_kept(found.await?))
+    Ok(uncached(found.await?))
 }
 
 /// Returns a group's work as a time series.
@@ -80,19 +80,24 @@ pub(super) async fn groups(
 )]
 pub(super) async fn group_series(
     State(app): State<App>,
-    Named(group): Named<OfGroup>,
-    asked: Asked<GroupsStretch>,
+    PathParams(group): PathParams<OfGroup>,
+    params: QueryParams<GroupsStretch>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (only, query) = (asked.by.address, asked.by.stretch.query());
-    check_followed(&caller, only.as_deref())?;
-    let found = app.downloads.read(asked.min_index, move |view| {
-        about_group(view, caller.user, group, |user| {
-            let roster = Roster::read(view, user, only.as_deref())?;
-            GroupSeries::read(view, &Part::all(&roster, group), roster.is_complete, query)
+    let (only_address, query) = (params.params.address, params.params.stretch.query());
+    check_tracked(&caller, only_address.as_deref())?;
+    let found = app.downloads.read(params.min_index, move |view| {
+        query_if_group_exists(view, caller.user, group, |user| {
+            let worker_list = WorkerList::read(view, user, only_address.as_deref())?;
+            GroupSeries::read(
+                view,
+                &GroupSlice::all(&worker_list, group),
+                worker_list.is_complete,
+                query,
+            )
         })
     });
-    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
+    Ok(uncached(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 /// Returns a group's earnings for today and the previous 7 days.
@@ -110,19 +115,24 @@ pub(super) async fn group_series(
 )]
 pub(super) async fn group_earnings(
     State(app): State<App>,
-    Named(group): Named<OfGroup>,
-    asked: Asked<Within>,
+    PathParams(group): PathParams<OfGroup>,
+    params: QueryParams<Within>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (only, now_ms) = (asked.by.address, app.clock.now_ms());
-    check_followed(&caller, only.as_deref())?;
-    let found = app.downloads.read(asked.min_index, move |view| {
-        about_group(view, caller.user, group, |user| {
-            let roster = Roster::read(view, user, only.as_deref())?;
-            GroupEarnings::read(view, &Part::all(&roster, group), roster.is_complete, now_ms)
+    let (only_address, now_ms) = (params.params.address, app.clock.now_ms());
+    check_tracked(&caller, only_address.as_deref())?;
+    let found = app.downloads.read(params.min_index, move |view| {
+        query_if_group_exists(view, caller.user, group, |user| {
+            let worker_list = WorkerList::read(view, user, only_address.as_deref())?;
+            GroupEarnings::read(
+                view,
+                &GroupSlice::all(&worker_list, group),
+                worker_list.is_complete,
+                now_ms,
+            )
         })
     });
-    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
+    Ok(uncached(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 /// Lists the workers of the account's addresses, ordered by address and name.
@@ -142,16 +152,18 @@ pub(super) async fn group_earnings(
 )]
 pub(super) async fn account_workers(
     State(app): State<App>,
-    asked: Asked<WorkersWanted>,
+    params: QueryParams<WorkersWanted>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (wanted, now_ms, offline) = (asked.by, app.clock.now_ms(), app.offline_after());
-    check_followed(&caller, wanted.address.as_deref())?;
-    let group = wanted.group.unwrap_or(UNGROUPED);
-    let found = app.reader.read(asked.min_index, move |view| {
-        about_group(view, caller.user, group, |user| wanted.find(view, user, now_ms, offline))
+    let (filter, now_ms, offline) = (params.params, app.clock.now_ms(), app.offline_after());
+    check_tracked(&caller, filter.address.as_deref())?;
+    let group = filter.group.unwrap_or(UNGROUPED);
+    let found = app.reader.read(params.min_index, move |view| {
+        query_if_group_exists(view, caller.user, group, |user| {
+            filter.find(view, user, now_ms, offline)
+        })
     });
-    Ok(not_kept(found.await?.or_not_found(|| unknown_group(group))?))
+    Ok(uncached(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
 pub(super) fn unknown_group(group: u64) -> String {
@@ -159,7 +171,7 @@ pub(super) fn unknown_group(group: u64) -> String {
 }
 
 /// Runs `query`, or returns `None` if the account has no such group.
-fn about_group<T>(
+fn query_if_group_exists<T>(
     view: &LedgerView<'_>,
     user: u64,
     group: u64,
@@ -170,10 +182,10 @@ fn about_group<T>(
     user.as_ref().map(query).transpose()
 }
 
-fn check_followed(caller: &Caller, address: Option<&str>) -> Result<(), Problem> {
-    let mut followed = addresses_in(&caller.record, caller.coin);
-    let is_followed = |address: &str| followed.any(|it| it.miner.eq_ignore_ascii_case(address));
-    match address.map(trimmed).is_none_or(is_followed) {
+fn check_tracked(caller: &Caller, address: Option<&str>) -> Result<(), Problem> {
+    let mut tracked = addresses_in(&caller.record, caller.coin);
+    let is_tracked = |address: &str| tracked.any(|it| it.miner.eq_ignore_ascii_case(address));
+    match address.map(trimmed).is_none_or(is_tracked) {
         true => Ok(()),
         false => Err(Problem::parameter("address", "the account does not track this address")),
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, SPANS_MAX, SeriesQuery, Span, User, UserWorker};
 
-use super::roster::{Roster, addresses_of, group_of};
+use super::worker_list::{WorkerList, addresses_of, group_of};
 use crate::dto::group::GroupSeries;
 use crate::dto::series::Series;
 
@@ -18,21 +18,21 @@ const SPANS_READ_MAX: usize = 300_000;
 pub(super) type Spans = BTreeMap<u64, Span>;
 
 /// A group's workers within one address.
-pub(super) struct Part<'a> {
+pub(super) struct GroupSlice<'a> {
     pub(super) address: &'a str,
     /// The group's members, or the address's other workers if there are fewer of those.
     workers: Vec<&'a str>,
     /// Whether `workers` lists the non-members. Their series are then subtracted from the address's
     /// series, which is the sum over all its workers.
-    is_rest: bool,
+    is_complement: bool,
     /// Lifetime work of the members.
     pub(super) work: u128,
 }
 
-impl<'a> Part<'a> {
+impl<'a> GroupSlice<'a> {
     /// Returns a slice for each address that has members of the group.
-    pub(super) fn all(roster: &'a Roster, group: u64) -> Vec<Self> {
-        let addresses = roster.addresses.iter();
+    pub(super) fn all(worker_list: &'a WorkerList, group: u64) -> Vec<Self> {
+        let addresses = worker_list.addresses.iter();
         addresses.filter_map(|(address, workers)| Self::of(address, workers, group)).collect()
     }
 
@@ -43,7 +43,7 @@ impl<'a> Part<'a> {
             parts.push(Self {
                 address,
                 workers: Vec::new(),
-                is_rest: true,
+                is_complement: true,
                 work: view.miner(address)?.unwrap_or_default().work,
             });
         }
@@ -52,13 +52,13 @@ impl<'a> Part<'a> {
 
     fn of(address: &'a str, workers: &'a [UserWorker], group: u64) -> Option<Self> {
         let (members, others): (Vec<_>, Vec<_>) =
-            workers.iter().partition(|seen| group_of(seen) == group);
-        let works = members.iter().map(|seen| seen.worker.work);
+            workers.iter().partition(|entry| group_of(entry) == group);
+        let works = members.iter().map(|entry| entry.worker.work);
         let work = works.reduce(u128::saturating_add)?;
-        let is_rest = others.len() < members.len();
-        let fewer = if is_rest { others } else { members };
-        let names = fewer.into_iter().map(|seen| seen.worker.name.as_str());
-        Some(Self { address, workers: names.collect(), is_rest, work })
+        let is_complement = others.len() < members.len();
+        let fewer = if is_complement { others } else { members };
+        let names = fewer.into_iter().map(|entry| entry.worker.name.as_str());
+        Some(Self { address, workers: names.collect(), is_complement, work })
     }
 
     /// Returns the maximum number of spans to read from each series.
@@ -74,32 +74,32 @@ impl<'a> Part<'a> {
         view: &LedgerView<'_>,
         query: SeriesQuery,
     ) -> Result<(), StateError> {
-        if self.is_rest {
+        if self.is_complement {
             let whole = view.miner_series(self.address, query)?;
-            book(sums, whole, u128::saturating_add);
+            accumulate(sums, whole, u128::saturating_add);
         }
-        let change = match self.is_rest {
+        let combine = match self.is_complement {
             true => u128::saturating_sub,
             false => u128::saturating_add,
         };
         for worker in &self.workers {
-            book(sums, view.worker_series(self.address, worker, query)?, change);
+            accumulate(sums, view.worker_series(self.address, worker, query)?, combine);
         }
         Ok(())
     }
 }
 
-fn book(sums: &mut Spans, spans: Option<Vec<Span>>, change: fn(u128, u128) -> u128) {
+fn accumulate(sums: &mut Spans, spans: Option<Vec<Span>>, combine: fn(u128, u128) -> u128) {
     let count =
-        |sum: u64, by: u64| u64::try_from(change(sum.into(), by.into())).unwrap_or(u64::MAX);
+        |sum: u64, by: u64| u64::try_from(combine(sum.into(), by.into())).unwrap_or(u64::MAX);
     for span in spans.unwrap_or_default() {
         let sum = sums.entry(span.start_ms).or_default();
         sum.start_ms = span.start_ms;
-        sum.work = change(sum.work, span.work);
+        sum.work = combine(sum.work, span.work);
         sum.shares = count(sum.shares, span.shares);
-        for (reason, refused) in span.rejects {
+        for (reason, rejected) in span.rejects {
             let sum = sum.rejects.entry(reason).or_default();
-            *sum = count(*sum, refused);
+            *sum = count(*sum, rejected);
         }
     }
 }
@@ -109,21 +109,21 @@ impl GroupSeries {
     /// never drops workers, so every span is exact.
     pub(super) fn read(
         view: &LedgerView<'_>,
-        parts: &[Part<'_>],
+        parts: &[GroupSlice<'_>],
         is_complete: bool,
-        asked: SeriesQuery,
+        requested: SeriesQuery,
     ) -> Result<Self, StateError> {
-        let step_ms = asked.step.length_ms();
-        let end_ms = asked.before_ms.min(view.time_ms()?.saturating_add(1));
-        let first = end_ms.div_ceil(step_ms).saturating_sub(Part::spans_max(parts));
-        let since_ms = asked.since_ms.max(first * step_ms);
-        let older = SeriesQuery { before_ms: since_ms, ..asked };
+        let step_ms = requested.step.length_ms();
+        let end_ms = requested.before_ms.min(view.time_ms()?.saturating_add(1));
+        let first = end_ms.div_ceil(step_ms).saturating_sub(GroupSlice::spans_max(parts));
+        let since_ms = requested.since_ms.max(first * step_ms);
+        let older = SeriesQuery { before_ms: since_ms, ..requested };
         let (mut sums, mut has_older) = (Spans::new(), false);
         let mut first_shares_ms = Vec::new();
         for part in parts {
             first_shares_ms.extend(view.miner_first_share_ms(part.address)?);
-            part.add_to(&mut sums, view, SeriesQuery { since_ms, ..asked })?;
-            if !has_older && asked.since_ms < since_ms {
+            part.add_to(&mut sums, view, SeriesQuery { since_ms, ..requested })?;
+            if !has_older && requested.since_ms < since_ms {
                 let spans = view.miner_series(part.address, older)?;
                 has_older = spans.is_some_and(|spans| !spans.is_empty());
             }
@@ -133,7 +133,7 @@ impl GroupSeries {
             span.shares > 0 || !span.rejects.is_empty()
         });
         Ok(Self {
-            series: Series::new(asked.step, sums.into_values().collect())
+            series: Series::new(requested.step, sums.into_values().collect())
                 .with_first_share(first_shares_ms.into_iter().min()),
             next_before_ms: has_older.then_some(since_ms),
             is_complete,

@@ -7,8 +7,8 @@ use raftpool_ledger::Cluster;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::dto::word::Words;
-use crate::facts::{Condition, LiveFacts};
+use crate::dto::open_enum::ApiEnum;
+use crate::node_info::{Condition, NodeInfoSource};
 use crate::privacy::redact;
 use crate::reading::Reader;
 
@@ -17,7 +17,7 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a confirmation is cached. `/readyz` is public, and each confirmation costs the cluster
 /// a round of messages.
-const QUORUM_REUSE: Duration = Duration::from_millis(200);
+const QUORUM_CACHE_TTL: Duration = Duration::from_millis(200);
 
 /// How long a public probe waits for the ledger to redact a detail.
 const REDACTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -33,16 +33,16 @@ pub(super) enum Purpose {
 }
 
 /// The values of the `for` parameter.
-impl Words for Purpose {
+impl ApiEnum for Purpose {
     const NAME: &'static str = "Purpose";
-    const ABOUT: &'static str = "The kind of traffic to check this node's readiness for.";
+    const DESCRIPTION: &'static str = "The kind of traffic to check this node's readiness for.";
 
     fn all() -> impl Iterator<Item = Self> {
         // `Everything` is selected by omitting the parameter.
         [Self::Stratum, Self::Api, Self::Leader].into_iter()
     }
 
-    fn word(self) -> &'static str {
+    fn wire_name(self) -> &'static str {
         match self {
             Self::Everything => "everything",
             Self::Stratum => "stratum",
@@ -54,7 +54,7 @@ impl Words for Purpose {
 
 impl Purpose {
     /// Returns whether the named node condition applies to this purpose.
-    fn counts(self, name: &str) -> bool {
+    fn requires(self, name: &str) -> bool {
         match self {
             Self::Everything => true,
             Self::Stratum => !matches!(name, "daemon" | "payouts"),
@@ -67,7 +67,7 @@ impl Purpose {
 /// Runs the health checks of one coin.
 pub(crate) struct Checks {
     cluster: Arc<dyn Cluster>,
-    live: Arc<dyn LiveFacts>,
+    live: Arc<dyn NodeInfoSource>,
     reader: Reader,
     /// The latest quorum confirmation, shared by concurrent probes.
     quorum: Arc<Mutex<Option<(Instant, Condition)>>>,
@@ -76,14 +76,14 @@ pub(crate) struct Checks {
 impl Checks {
     pub(crate) fn new(
         cluster: Arc<dyn Cluster>,
-        live: Arc<dyn LiveFacts>,
+        live: Arc<dyn NodeInfoSource>,
         reader: Reader,
     ) -> Arc<Self> {
         Arc::new(Self { cluster, live, reader, quorum: Arc::default() })
     }
 
     /// Returns the checks for another coin, which share the cached quorum confirmation.
-    pub(crate) fn for_coin(&self, live: Arc<dyn LiveFacts>, reader: Reader) -> Arc<Self> {
+    pub(crate) fn for_coin(&self, live: Arc<dyn NodeInfoSource>, reader: Reader) -> Arc<Self> {
         Arc::new(Self {
             cluster: Arc::clone(&self.cluster),
             live,
@@ -107,10 +107,10 @@ impl Checks {
             Purpose::Stratum => vec![self.leader_known(), self.quorum_confirmed().await],
             Purpose::Api => vec![self.ledger_readable().await],
             // A partitioned node may still believe that it is the leader.
-            Purpose::Leader => vec![self.leads(), self.quorum_confirmed().await],
+            Purpose::Leader => vec![self.is_leader(), self.quorum_confirmed().await],
         };
         let live = self.live.conditions().into_iter();
-        conditions.extend(live.filter(|condition| purpose.counts(condition.name)));
+        conditions.extend(live.filter(|condition| purpose.requires(condition.name)));
         conditions
     }
 
@@ -131,9 +131,9 @@ impl Checks {
 
     async fn quorum_confirmed(&self) -> Condition {
         const NAME: &str = "quorum_confirmed";
-        let mut newest = self.quorum.lock().await;
-        if let Some((at, condition)) = &*newest
-            && at.elapsed() < QUORUM_REUSE
+        let mut cached = self.quorum.lock().await;
+        if let Some((at, condition)) = &*cached
+            && at.elapsed() < QUORUM_CACHE_TTL
         {
             return condition.clone();
         }
@@ -148,7 +148,7 @@ impl Checks {
                 Condition::new(NAME, false, format!("no confirmation within {waited_ms} ms"))
             }
         };
-        *newest = Some((Instant::now(), condition.clone()));
+        *cached = Some((Instant::now(), condition.clone()));
         condition
     }
 
@@ -175,7 +175,7 @@ impl Checks {
         }
     }
 
-    fn leads(&self) -> Condition {
+    fn is_leader(&self) -> Condition {
         let leadership = self.cluster.leadership();
         let detail = match leadership.leader_id {
             Some(id) => format!("node {id} is the leader in term {}", leadership.term),

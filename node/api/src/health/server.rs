@@ -19,21 +19,21 @@ use raftpool_ledger::coin::{CoinCluster, CoinId};
 use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
-use super::{Checks, answer_livez, answer_readyz};
+use super::{Checks, respond_livez, respond_readyz};
 use crate::coins::{Coins, Unserved, by_coin};
-use crate::facts::LiveFacts;
-use crate::metrics::Scraped;
+use crate::metrics::MetricsScraper;
+use crate::node_info::NodeInfoSource;
 use crate::problem::Problem;
 use crate::reading::Reader;
 use crate::routes;
-use crate::server::accept::{Bounds, Door, Listening};
-use crate::server::serving::Patience;
+use crate::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::server::serving::ConnectionTimeouts;
 
 /// There are few probes and scrapers, but a load balancer may open a connection per probe.
-const BOUNDS: Bounds = Bounds {
+const LIMITS: ListenerLimits = ListenerLimits {
     connections_max: 128,
     connections_per_ip_max: 64,
-    patience: Patience {
+    timeouts: ConnectionTimeouts {
         header_timeout: Duration::from_secs(5),
         connection_age_max: Duration::from_secs(60),
     },
@@ -44,17 +44,17 @@ const BOUNDS: Bounds = Bounds {
 const READS_MAX: usize = 4;
 
 /// Dependencies of the health server.
-pub struct HealthParts {
+pub struct HealthDeps {
     /// Used only for reads.
     pub cluster: Arc<dyn Cluster>,
     /// The supported coins, including the default coin.
-    pub coins: Vec<HealthCoinParts>,
+    pub coins: Vec<HealthCoinDeps>,
 }
 
 /// The sources of one coin's readiness and metrics.
-pub struct HealthCoinParts {
+pub struct HealthCoinDeps {
     pub id: CoinId,
-    pub live: Arc<dyn LiveFacts>,
+    pub live: Arc<dyn NodeInfoSource>,
     /// The coin's metrics. The default coin's registry also holds the process-wide metrics.
     pub registry: Registry,
 }
@@ -69,20 +69,20 @@ pub struct HealthError {
 }
 
 /// A running probe listener. Dropping it stops it immediately.
-pub struct HealthServer(Listening);
+pub struct HealthServer(Listener);
 
 #[derive(Clone)]
 struct Health {
     checks: Arc<Checks>,
-    scraped: Scraped,
+    scraped: MetricsScraper,
 }
 
 impl HealthServer {
     /// Binds `address` and starts serving.
-    pub async fn start(address: SocketAddr, parts: HealthParts) -> Result<Self, HealthError> {
+    pub async fn start(address: SocketAddr, deps: HealthDeps) -> Result<Self, HealthError> {
         let (stop, _) = watch::channel(false);
         let listening =
-            Listening::start(address, Door::new(router(parts), None, BOUNDS), stop).await;
+            Listener::start(address, Acceptor::new(router(deps), None, LIMITS), stop).await;
         let listening = listening.map_err(|source| HealthError { address, source })?;
         tracing::info!(local_addr = %listening.local_addr(), "serving health and metrics");
         Ok(Self(listening))
@@ -99,25 +99,25 @@ impl HealthServer {
 }
 
 /// As on the API's listener, `/api/v1/coins/{name}/readyz` reaches that coin's router.
-fn router(parts: HealthParts) -> Router {
-    let HealthParts { cluster, coins } = parts;
+fn router(deps: HealthDeps) -> Router {
+    let HealthDeps { cluster, coins } = deps;
     // Probes never pass `min_index`, so reads do not need to wait.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
-    let scraped = Scraped::new(reader.clone(), registries.collect());
+    let scraped = MetricsScraper::new(reader.clone(), registries.collect());
     let (mut routers, mut shared) = (BTreeMap::new(), None);
-    for HealthCoinParts { id, live, .. } in coins {
+    for HealthCoinDeps { id, live, .. } in coins {
         let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
         let shared = shared.get_or_insert_with(new);
-        let own_reader = reader.over(&CoinCluster::of(cluster.clone(), id));
+        let own_reader = reader.for_cluster(&CoinCluster::wrap(cluster.clone(), id));
         let health = Health { checks: shared.for_coin(live, own_reader), scraped: scraped.clone() };
-        routers.insert(id, of_coin(health));
+        routers.insert(id, coin_router(health));
     }
     let served = Coins::new(&reader, routers.keys().copied());
     by_coin(served, routers)
 }
 
-fn of_coin(health: Health) -> Router {
+fn coin_router(health: Health) -> Router {
     let no_store = HeaderValue::from_static("no-store");
     Router::new()
         .route("/livez", get(livez))
@@ -130,11 +130,11 @@ fn of_coin(health: Health) -> Router {
 }
 
 async fn livez(State(health): State<Health>, uri: Uri) -> Result<Response, Problem> {
-    answer_livez(&health.checks, &uri)
+    respond_livez(&health.checks, &uri)
 }
 
 async fn readyz(State(health): State<Health>, uri: Uri) -> Result<Response, Problem> {
-    answer_readyz(&health.checks, &uri).await
+    respond_readyz(&health.checks, &uri).await
 }
 
 async fn show_metrics(State(health): State<Health>) -> Result<Response, Problem> {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::facts::Condition;
+use crate::node_info::Condition;
 
 /// Returns one line per condition, followed by the overall result.
 pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {
@@ -16,11 +16,11 @@ pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {
             (false, false) => writeln!(text, "[-]{name} failed: {}", one_line(detail)),
         };
     }
-    let verdict = match conditions.iter().all(Condition::is_satisfied) {
+    let result = match conditions.iter().all(Condition::is_satisfied) {
         true => "passed",
         false => "failed",
     };
-    let _ = writeln!(text, "{name} check {verdict}");
+    let _ = writeln!(text, "{name} check {result}");
     text
 }
 
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hint_says_why_and_fails_nothing() {
+    fn unmet_hint_warns_but_passes() {
         let hint = Condition::hint("payouts", false, "the wallet is gone");
         assert_eq!(
             lines("readyz", &[hint]),
@@ -43,7 +43,7 @@ mod tests {
     }
 
     #[test]
-    fn every_condition_has_a_line_and_only_failures_say_why() {
+    fn lists_every_condition_with_details_only_for_failures() {
         let conditions = [
             Condition::new("leader_known", true, "node 2 leads"),
             Condition::new("template_fresh", false, "61 s\nold"),

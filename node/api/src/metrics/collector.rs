@@ -9,13 +9,13 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::{CoinId, CoinParams};
 use raftpool_ledger::reserve::Reserve;
 use raftpool_ledger::view::{
-    Accounts, Lateness, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
+    Accounts, BlockDelays, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
 };
 use raftpool_ledger::{Clock, Cluster, StateError};
 
 use super::families::{counter, counters, gauge, gauges};
 use crate::dto::rejects;
-use crate::facts::{LiveFacts, NodeFacts};
+use crate::node_info::{NodeInfo, NodeInfoSource};
 use crate::number::age_ms;
 use crate::reading::read_at;
 
@@ -30,11 +30,11 @@ pub(crate) struct PoolCollector {
     coin: CoinId,
     cluster: Weak<dyn Cluster>,
     clock: Arc<dyn Clock>,
-    live: Weak<dyn LiveFacts>,
+    live: Weak<dyn NodeInfoSource>,
     desc: Desc,
 }
 
-struct Books {
+struct LedgerMetrics {
     /// `None` until the coin has been added.
     params: Option<CoinParams>,
     totals: Totals,
@@ -43,7 +43,7 @@ struct Books {
     is_paused: bool,
     is_credit_due: bool,
     bans: u64,
-    lateness: Lateness,
+    block_delays: BlockDelays,
     network_fees: Option<NetworkFees>,
     strays: StrayCounts,
     /// `None` unless a scheme funded by the reserve is offered.
@@ -55,7 +55,7 @@ impl PoolCollector {
         coin: CoinId,
         cluster: &Arc<dyn Cluster>,
         clock: Arc<dyn Clock>,
-        live: &Arc<dyn LiveFacts>,
+        live: &Arc<dyn NodeInfoSource>,
     ) -> Result<Self, prometheus::Error> {
         let help = "Whether this node can read its ledger.";
         let name = "raftpool_ledger_readable";
@@ -64,10 +64,10 @@ impl PoolCollector {
         Ok(Self { coin, cluster, clock, live, desc })
     }
 
-    fn collect_from(&self, cluster: &dyn Cluster, live: &dyn LiveFacts) -> Vec<MetricFamily> {
+    fn collect_from(&self, cluster: &dyn Cluster, live: &dyn NodeInfoSource) -> Vec<MetricFamily> {
         let mut families = Vec::new();
-        let (now_ms, facts) = (self.clock.now_ms(), live.node());
-        let read = read_at(cluster, |view| Books::read(view, now_ms));
+        let (now_ms, info) = (self.clock.now_ms(), live.node());
+        let read = read_at(cluster, |view| LedgerMetrics::read(view, now_ms));
         // Process-wide series are reported once, by the default coin.
         if self.coin.is_default() {
             let is_readable = number(read.is_ok());
@@ -77,7 +77,7 @@ impl PoolCollector {
                 families.push(gauge("raftpool_ledger_index", help, read.index as f64));
             }
             collect_leadership(cluster.leadership(), &mut families);
-            collect_process(&facts, &mut families);
+            collect_process(&info, &mut families);
         }
         match read {
             Ok(read) => read.value.collect(now_ms, &mut families),
@@ -86,7 +86,7 @@ impl PoolCollector {
                 "cannot read the ledger for metrics"
             ),
         }
-        collect_chain(&facts, now_ms, &mut families);
+        collect_chain(&info, now_ms, &mut families);
         families
     }
 }
@@ -104,17 +104,17 @@ impl Collector for PoolCollector {
     }
 }
 
-impl Books {
+impl LedgerMetrics {
     fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
         Ok(Self {
             params: view.coin_params()?,
-            bans: view.bans_in_force(now_ms)?,
+            bans: view.active_ban_count(now_ms)?,
             totals: view.totals()?,
             accounts: view.accounts()?,
             open_payouts: view.open_payouts()?,
             is_paused: view.payouts_paused()?.is_some(),
             is_credit_due: view.is_credit_due(now_ms)?,
-            lateness: view.lateness()?,
+            block_delays: view.block_delays()?,
             network_fees: view.network_fees()?,
             strays: view.stray_counts()?,
             reserve: view.reserve_in_use()?,
@@ -136,7 +136,7 @@ impl Books {
         }
         self.collect_work(families);
         self.collect_payouts(now_ms, families);
-        super::lateness::collect(&self.lateness, families);
+        super::block_delay::collect(&self.block_delays, families);
         super::network::collect(self.network_fees, self.strays, families);
         let help = "Workers currently banned on all nodes.";
         families.push(gauge("raftpool_bans", help, self.bans as f64));
@@ -195,11 +195,11 @@ impl Books {
         ));
         let help = "Shares credited in the ledger.";
         families.push(counter("raftpool_shares_accepted_total", help, totals.shares as f64));
-        let refused = rejects(&totals.rejects).into_iter();
+        let rejected = rejects(&totals.rejects).into_iter();
         families.push(counters(
             "raftpool_shares_rejected_total",
             "Rejected shares reported to the ledger, by reason.",
-            refused.map(|(reason, count)| ([("reason", reason)], count as f64)),
+            rejected.map(|(reason, count)| ([("reason", reason)], count as f64)),
         ));
         let help = "Accepted work in expected hashes.";
         families.push(counter("raftpool_work_hashes_total", help, totals.work as f64));
@@ -248,20 +248,20 @@ fn collect_leadership(leadership: Leadership, families: &mut Vec<MetricFamily>) 
     ));
 }
 
-fn collect_process(facts: &NodeFacts, families: &mut Vec<MetricFamily>) {
-    let revision = facts.build.revision.as_deref().unwrap_or_default();
-    let build = [("revision", revision), ("version", &facts.build.version)];
+fn collect_process(info: &NodeInfo, families: &mut Vec<MetricFamily>) {
+    let revision = info.build.revision.as_deref().unwrap_or_default();
+    let build = [("revision", revision), ("version", &info.build.version)];
     families.push(gauges(
         "raftpool_build_info",
         "Build information: the release (`version`) and commit (`revision`) of the running binary.",
         [(build, 1.0)],
     ));
     let help = "Process start time, in seconds since the Unix epoch.";
-    families.push(gauge("raftpool_start_time_seconds", help, seconds(facts.started_at_ms)));
+    families.push(gauge("raftpool_start_time_seconds", help, seconds(info.started_at_ms)));
 }
 
-fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>) {
-    let daemons = facts.daemons.iter();
+fn collect_chain(info: &NodeInfo, now_ms: u64, families: &mut Vec<MetricFamily>) {
+    let daemons = info.daemons.iter();
     families.push(gauges(
         "raftpool_daemon_healthy",
         "Whether each daemon is currently in use.",
@@ -273,7 +273,7 @@ fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily
         "Latest height reported by each daemon that responded.",
         heights.map(|(daemon, height)| ([("daemon", daemon.name.as_str())], height as f64)),
     ));
-    if let Some(template) = &facts.template {
+    if let Some(template) = &info.template {
         let help = "Age of the latest block template.";
         let age = age_ms(now_ms, template.received_at_ms);
         families.push(gauge("raftpool_template_age_seconds", help, seconds(age)));

@@ -23,7 +23,7 @@ pub(super) fn collect(
             fees.average_fees_atomic as f64,
         ));
     }
-    let acknowledged = strays.kept.saturating_sub(strays.unacknowledged);
+    let acknowledged = strays.total.saturating_sub(strays.unacknowledged);
     let counts = [("open", strays.unacknowledged), ("acknowledged", acknowledged)];
     families.push(gauges(
         "raftpool_stray_blocks",

@@ -4,7 +4,7 @@ use prometheus::proto::MetricFamily;
 use raftpool_ledger::reserve::{Reserve, ReserveLevel};
 
 use super::families::{gauge, gauges};
-use crate::dto::names::level_name;
+use crate::dto::enums::level_name;
 
 /// Collects the reserve's risk metrics. Its balance is exported with the other accounts.
 pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {

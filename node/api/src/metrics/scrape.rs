@@ -17,13 +17,13 @@ use crate::reading::Reader;
 
 /// The registries to scrape, and the reader that limits concurrent scrapes.
 #[derive(Clone)]
-pub(crate) struct Scraped {
+pub(crate) struct MetricsScraper {
     reader: Reader,
     coins: Arc<Coins>,
     registries: Arc<BTreeMap<CoinId, Registry>>,
 }
 
-impl Scraped {
+impl MetricsScraper {
     pub(crate) fn new(reader: Reader, registries: BTreeMap<CoinId, Registry>) -> Self {
         Self {
             coins: Coins::new(&reader, registries.keys().copied()),

@@ -15,9 +15,9 @@ use sha2::{Digest, Sha256};
 
 pub(super) const NONCE_BYTES: usize = 16;
 /// How long a challenge is valid after its creation.
-pub(super) const GOOD_FOR_MS: u64 = 600_000;
+pub(super) const VALIDITY_MS: u64 = 600_000;
 /// How far the issuing node's clock may be ahead of this node's.
-const AHEAD_MS_MAX: u64 = 60_000;
+const CLOCK_SKEW_MS_MAX: u64 = 60_000;
 /// Number of digits of the cluster ID that a challenge includes.
 const CLUSTER_DIGITS: usize = 16;
 
@@ -32,14 +32,14 @@ const DESTINATION_START_BYTES: usize = 24;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Challenge {
     pub(super) miner: String,
-    pub(super) place: Place,
-    pub(super) made_at_ms: u64,
+    pub(super) audience: ChallengeAudience,
+    pub(super) created_at_ms: u64,
     pub(super) nonce: [u8; NONCE_BYTES],
 }
 
 /// The action that a signed challenge authorizes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Aim<'a> {
+pub(crate) enum ChallengePurpose<'a> {
     /// Opens an owner session.
     Settings,
     /// Makes the named account the owner of the address.
@@ -54,7 +54,7 @@ pub(crate) enum Aim<'a> {
 
 /// Where a challenge is valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum ChallengeAudience {
     /// On one site of one cluster, for one coin. `cluster` is the [`scope`].
     Site { site: String, cluster: String },
     /// On any pool with this address. Used before command version 3.
@@ -62,7 +62,7 @@ pub(super) enum Place {
 }
 
 /// The values that a challenge is validated against.
-pub(super) struct Here<'a> {
+pub(super) struct ChallengeContext<'a> {
     pub(super) miner: &'a str,
     pub(super) pool_address: &'a str,
     pub(super) cluster_id: &'a str,
@@ -70,7 +70,7 @@ pub(super) struct Here<'a> {
     /// The pool's sites. If none is published, this is empty and any site is accepted.
     pub(super) sites: &'a [String],
     /// Whether nodes of the cluster may still issue legacy challenges.
-    pub(super) takes_old: bool,
+    pub(super) accepts_legacy: bool,
     /// The later of the node's clock and the ledger time.
     pub(super) now_ms: u64,
 }
@@ -87,10 +87,10 @@ pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
     }
 }
 
-impl Aim<'_> {
+impl ChallengePurpose<'_> {
     /// Describes the purpose. The text is too short for both an account name and an address, but
     /// the signature identifies the address.
-    fn words(self, miner: &str) -> String {
+    fn description(self, miner: &str) -> String {
         match self {
             Self::Settings => format!("change the settings of {miner}"),
             Self::Own(name) => format!("let the account {name} manage your address"),
@@ -120,28 +120,38 @@ fn abbreviated(account: &str, bytes_max: usize) -> String {
 
 impl Challenge {
     fn text(&self) -> String {
-        self.text_for(Aim::Settings)
+        self.text_for(ChallengePurpose::Settings)
     }
 
-    pub(super) fn text_for(&self, aim: Aim<'_>) -> String {
-        let aim = aim.words(&self.miner);
-        let (miner, made_at_ms) = (&self.miner, self.made_at_ms);
+    pub(super) fn text_for(&self, purpose: ChallengePurpose<'_>) -> String {
+        let purpose = purpose.description(&self.miner);
+        let (miner, created_at_ms) = (&self.miner, self.created_at_ms);
         let nonce = hex::encode(self.nonce);
-        match &self.place {
-            Place::Site { site, cluster } => format!(
-                "Sign in at {site} to {aim}. Raftpool {cluster}, time {made_at_ms}, nonce {nonce}"
+        match &self.audience {
+            ChallengeAudience::Site { site, cluster } => format!(
+                "Sign in at {site} to {purpose}. Raftpool {cluster}, time {created_at_ms}, nonce {nonce}"
             ),
-            Place::Pool { address } => format!(
-                "Raftpool sign-in for {miner} at the pool of {address}, time {made_at_ms}, nonce {nonce}"
+            ChallengeAudience::Pool { address } => format!(
+                "Raftpool sign-in for {miner} at the pool of {address}, time {created_at_ms}, nonce {nonce}"
             ),
         }
     }
 
     /// Parses a challenge that the wallet of `miner` supposedly signed for this purpose.
-    pub(super) fn read_for(text: &str, aim: Aim<'_>, miner: &str) -> Result<Self, String> {
-        let for_settings = text.replacen(&aim.words(miner), &Aim::Settings.words(miner), 1);
+    pub(super) fn parse_for(
+        text: &str,
+        purpose: ChallengePurpose<'_>,
+        miner: &str,
+    ) -> Result<Self, String> {
+        let for_settings = text.replacen(
+            &purpose.description(miner),
+            &ChallengePurpose::Settings.description(miner),
+            1,
+        );
         let challenge = Self::read(&for_settings)?;
-        match aim == Aim::Settings || (for_settings != text && challenge.text_for(aim) == text) {
+        match purpose == ChallengePurpose::Settings
+            || (for_settings != text && challenge.text_for(purpose) == text)
+        {
             true => Ok(challenge),
             false => {
                 Err("the challenge was issued for a different action; request a new one".to_owned())
@@ -151,63 +161,72 @@ impl Challenge {
 
     /// Parses a challenge, which must match the output of [`Challenge::text`] exactly.
     fn read(text: &str) -> Result<Self, String> {
-        let challenge = Self::parts(text).filter(|challenge| challenge.text() == text);
+        let challenge = Self::parse_fields(text).filter(|challenge| challenge.text() == text);
         challenge.ok_or_else(|| {
             "the challenge was not issued by this pool; sign the text exactly as provided"
                 .to_owned()
         })
     }
 
-    fn parts(text: &str) -> Option<Self> {
+    fn parse_fields(text: &str) -> Option<Self> {
         let (head, tail) = text.split_once(", time ")?;
-        let (made_at_ms, digits) = tail.split_once(", nonce ")?;
+        let (created_at_ms, digits) = tail.split_once(", nonce ")?;
         let mut nonce = [0; NONCE_BYTES];
         hex::decode_to_slice(digits, &mut nonce).ok()?;
-        let (miner, place) = match head.strip_prefix("Sign in at ") {
+        let (miner, audience) = match head.strip_prefix("Sign in at ") {
             Some(rest) => {
                 let (site, rest) = rest.split_once(" to change the settings of ")?;
                 let (miner, cluster) = rest.split_once(". Raftpool ")?;
                 let (site, cluster) = (site.to_owned(), cluster.to_owned());
-                (miner, Place::Site { site, cluster })
+                (miner, ChallengeAudience::Site { site, cluster })
             }
             None => {
                 let rest = head.strip_prefix("Raftpool sign-in for ")?;
                 let (miner, address) = rest.split_once(" at the pool of ")?;
                 let address = address.to_owned();
-                (miner, Place::Pool { address })
+                (miner, ChallengeAudience::Pool { address })
             }
         };
-        Some(Self { miner: miner.to_owned(), place, made_at_ms: made_at_ms.parse().ok()?, nonce })
+        Some(Self {
+            miner: miner.to_owned(),
+            audience,
+            created_at_ms: created_at_ms.parse().ok()?,
+            nonce,
+        })
     }
 
     /// Checks that the challenge is for this miner and pool and has not expired.
-    pub(super) fn check(&self, here: &Here<'_>) -> Result<(), String> {
-        let refused = |why: &str| Err(why.to_owned());
-        if self.miner != here.miner {
-            return refused("the challenge is for another address");
+    pub(super) fn check(&self, context: &ChallengeContext<'_>) -> Result<(), String> {
+        let reject = |detail: &str| Err(detail.to_owned());
+        if self.miner != context.miner {
+            return reject("the challenge is for another address");
         }
-        match &self.place {
-            Place::Pool { address } if address != here.pool_address => {
-                return refused("the challenge is for another pool");
+        match &self.audience {
+            ChallengeAudience::Pool { address } if address != context.pool_address => {
+                return reject("the challenge is for another pool");
             }
-            Place::Pool { .. } if !here.takes_old => {
-                return refused("the challenge does not specify a site; request a new one");
+            ChallengeAudience::Pool { .. } if !context.accepts_legacy => {
+                return reject("the challenge does not specify a site; request a new one");
             }
-            Place::Site { cluster, .. } if *cluster != scope(here.cluster_id, here.coin) => {
-                return refused("the challenge is for another cluster or coin; request a new one");
+            ChallengeAudience::Site { cluster, .. }
+                if *cluster != scope(context.cluster_id, context.coin) =>
+            {
+                return reject("the challenge is for another cluster or coin; request a new one");
             }
-            Place::Site { site, .. } if !here.sites.is_empty() && !here.sites.contains(site) => {
+            ChallengeAudience::Site { site, .. }
+                if !context.sites.is_empty() && !context.sites.contains(site) =>
+            {
                 return Err(format!(
                     "the challenge is for {site}, which is not one of this pool's sites"
                 ));
             }
             _ => {}
         }
-        if self.made_at_ms > here.now_ms.saturating_add(AHEAD_MS_MAX) {
-            return refused("the challenge's timestamp is in the future; request a new one");
+        if self.created_at_ms > context.now_ms.saturating_add(CLOCK_SKEW_MS_MAX) {
+            return reject("the challenge's timestamp is in the future; request a new one");
         }
-        if here.now_ms.saturating_sub(self.made_at_ms) >= GOOD_FOR_MS {
-            return refused(
+        if context.now_ms.saturating_sub(self.created_at_ms) >= VALIDITY_MS {
+            return reject(
                 "the challenge has expired (after 10 minutes); request a new one and sign it",
             );
         }
@@ -219,25 +238,28 @@ impl Challenge {
 mod tests {
     use super::*;
 
-    fn old() -> Challenge {
+    fn legacy() -> Challenge {
         Challenge {
             miner: "xel:a".into(),
-            place: Place::Pool { address: "xel:p".into() },
-            made_at_ms: 5_000_000,
+            audience: ChallengeAudience::Pool { address: "xel:p".into() },
+            created_at_ms: 5_000_000,
             nonce: [0xab; NONCE_BYTES],
         }
     }
 
-    fn new() -> Challenge {
+    fn current() -> Challenge {
         Challenge {
-            place: Place::Site { site: "pool.example".into(), cluster: "0123456789abcdef".into() },
-            ..old()
+            audience: ChallengeAudience::Site {
+                site: "pool.example".into(),
+                cluster: "0123456789abcdef".into(),
+            },
+            ..legacy()
         }
     }
 
     #[test]
-    fn a_text_says_what_it_was_made_of_and_has_one_form() {
-        for challenge in [old(), new()] {
+    fn challenge_text_round_trips_and_is_canonical() {
+        for challenge in [legacy(), current()] {
             let text = challenge.text();
             assert_eq!(Challenge::read(&text), Ok(challenge.clone()));
             let others = [
@@ -259,60 +281,63 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_good_for_its_miner_its_site_its_cluster_and_its_time() {
+    fn challenge_is_bound_to_miner_site_cluster_and_time() {
         let sites = ["pool.example".to_owned()];
         let coin = Coin::default();
-        let here = || Here {
+        let context = || ChallengeContext {
             coin: &coin,
             miner: "xel:a",
             pool_address: "xel:p",
             cluster_id: "0123456789abcdef0123456789abcdef",
             sites: &sites,
-            takes_old: false,
+            accepts_legacy: false,
             now_ms: 5_000_000,
         };
-        for (now_ms, is_good) in [
+        for (now_ms, is_valid) in [
             (5_000_000, true),
             (5_599_999, true),
             (5_600_000, false),
             (4_940_000, true),
             (4_939_999, false),
         ] {
-            let checked = new().check(&Here { now_ms, ..here() });
-            assert_eq!(checked.is_ok(), is_good, "{now_ms}");
+            let checked = current().check(&ChallengeContext { now_ms, ..context() });
+            assert_eq!(checked.is_ok(), is_valid, "{now_ms}");
         }
-        let refused = |here: Here<'_>| new().check(&here).unwrap_err();
-        refused(Here { miner: "xel:b", ..here() });
-        refused(Here { cluster_id: "1123456789abcdef", ..here() });
+        let reject = |context: ChallengeContext<'_>| current().check(&context).unwrap_err();
+        reject(ChallengeContext { miner: "xel:b", ..context() });
+        reject(ChallengeContext { cluster_id: "1123456789abcdef", ..context() });
         let elsewhere = ["other.example".to_owned()];
-        let site = refused(Here { sites: &elsewhere, ..here() });
+        let site = reject(ChallengeContext { sites: &elsewhere, ..context() });
         assert!(site.contains("pool.example"), "{site}");
-        let unpublished = Here { sites: &[], ..here() };
-        assert_eq!(new().check(&unpublished), Ok(()));
-        assert!(old().check(&here()).is_err());
-        let mixed = |pool_address| Here { takes_old: true, pool_address, ..here() };
-        assert_eq!(old().check(&mixed("xel:p")), Ok(()));
-        assert!(old().check(&mixed("xel:q")).is_err());
+        let unpublished = ChallengeContext { sites: &[], ..context() };
+        assert_eq!(current().check(&unpublished), Ok(()));
+        assert!(legacy().check(&context()).is_err());
+        let mixed =
+            |pool_address| ChallengeContext { accepts_legacy: true, pool_address, ..context() };
+        assert_eq!(legacy().check(&mixed("xel:p")), Ok(()));
+        assert!(legacy().check(&mixed("xel:q")).is_err());
     }
 
     #[test]
-    fn the_longest_names_leave_a_text_that_a_wallet_can_sign() {
-        let longest = |place| Challenge {
+    fn longest_challenge_fits_wallet_limit() {
+        let longest = |audience| Challenge {
             miner: "x".repeat(63),
-            place,
-            made_at_ms: 9_999_999_999_999,
+            audience,
+            created_at_ms: 9_999_999_999_999,
             nonce: [0; NONCE_BYTES],
         };
-        let places = [
-            Place::Pool { address: "x".repeat(63) },
-            Place::Site { site: "x".repeat(64), cluster: "0".repeat(CLUSTER_DIGITS) },
+        let audiences = [
+            ChallengeAudience::Pool { address: "x".repeat(63) },
+            ChallengeAudience::Site { site: "x".repeat(64), cluster: "0".repeat(CLUSTER_DIGITS) },
         ];
-        for place in places {
-            let challenge = longest(place);
+        for audience in audiences {
+            let challenge = longest(audience);
             let mut texts = vec![challenge.text()];
             for account in (1..=127).map(|bytes| "x".repeat(bytes)) {
-                texts.push(challenge.text_for(Aim::Destination(Provider::Paypal, &account)));
-                texts.push(challenge.text_for(Aim::Payee(&account)));
+                texts.push(
+                    challenge.text_for(ChallengePurpose::Destination(Provider::Paypal, &account)),
+                );
+                texts.push(challenge.text_for(ChallengePurpose::Payee(&account)));
             }
             for text in texts {
                 assert!(text.len() <= 255, "{}", text.len());
@@ -321,26 +346,26 @@ mod tests {
     }
 
     #[test]
-    fn a_text_for_a_destination_is_valid_for_no_other() {
+    fn challenge_is_valid_only_for_its_destination() {
         let long = |domain: &str| format!("{}@{domain}", "a".repeat(100));
         let (one, other) = (long("one.example"), long("two.example"));
-        let aims = [
-            Aim::Destination(Provider::Paypal, "a@b.example"),
-            Aim::Destination(Provider::Paypal, "a@b.example.org"),
-            Aim::Destination(Provider::Stripe, "a@b.example"),
-            Aim::Destination(Provider::Paypal, &one),
-            Aim::Destination(Provider::Paypal, &other),
-            Aim::Own("a@b.example"),
-            Aim::Payee("a@b.example"),
-            Aim::Payee(&one),
-            Aim::Payee(&other),
+        let purposes = [
+            ChallengePurpose::Destination(Provider::Paypal, "a@b.example"),
+            ChallengePurpose::Destination(Provider::Paypal, "a@b.example.org"),
+            ChallengePurpose::Destination(Provider::Stripe, "a@b.example"),
+            ChallengePurpose::Destination(Provider::Paypal, &one),
+            ChallengePurpose::Destination(Provider::Paypal, &other),
+            ChallengePurpose::Own("a@b.example"),
+            ChallengePurpose::Payee("a@b.example"),
+            ChallengePurpose::Payee(&one),
+            ChallengePurpose::Payee(&other),
         ];
-        for signed in aims {
-            let text = new().text_for(signed);
-            assert!(Challenge::read_for(&text, Aim::Settings, "xel:a").is_err());
-            assert!(Challenge::read_for(&new().text(), signed, "xel:a").is_err());
-            for wanted in aims {
-                let read = Challenge::read_for(&text, wanted, "xel:a");
+        for signed in purposes {
+            let text = current().text_for(signed);
+            assert!(Challenge::parse_for(&text, ChallengePurpose::Settings, "xel:a").is_err());
+            assert!(Challenge::parse_for(&current().text(), signed, "xel:a").is_err());
+            for wanted in purposes {
+                let read = Challenge::parse_for(&text, wanted, "xel:a");
                 assert_eq!(read.is_ok(), signed == wanted, "{text} for {wanted:?}");
             }
         }

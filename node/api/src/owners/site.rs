@@ -15,9 +15,9 @@ const SITE_BYTES_MAX: usize = 64;
 /// Empty if the operator has published none, in which case the pool's site cannot be determined.
 pub(super) fn sites_of(app: &App) -> Vec<String> {
     let urls = app.hub.api_urls();
-    let named = urls.iter().map(String::as_str).chain(app.origins.named());
-    let of_accounts = app.desk.as_ref().and_then(|desk| desk.accounts.site_url());
-    let mut sites: Vec<String> = named.chain(of_accounts).filter_map(site_of_url).collect();
+    let named = urls.iter().map(String::as_str).chain(app.origins.explicit());
+    let accounts_url = app.account_service.as_ref().and_then(|service| service.accounts.site_url());
+    let mut sites: Vec<String> = named.chain(accounts_url).filter_map(site_of_url).collect();
     sites.sort_unstable();
     sites.dedup();
     sites
@@ -29,22 +29,22 @@ pub(super) fn site_for(headers: &HeaderMap, sites: &[String]) -> String {
     let text = |value: &HeaderValue| value.to_str().map(str::to_owned).ok();
     let origin = headers.get(header::ORIGIN).and_then(text);
     let host = headers.get(header::HOST).and_then(text);
-    let asked = [origin.as_deref().and_then(site_of_url), host.as_deref().and_then(site)];
-    let mut asked = asked.into_iter().flatten();
-    let known = asked.clone().find(|site| sites.contains(site));
+    let requested = [origin.as_deref().and_then(site_of_url), host.as_deref().and_then(site)];
+    let mut requested = requested.into_iter().flatten();
+    let known = requested.clone().find(|site| sites.contains(site));
     let first = || sites.first().cloned();
-    let site = known.or_else(first).or_else(|| asked.next());
+    let site = known.or_else(first).or_else(|| requested.next());
     site.unwrap_or_else(|| "this pool".to_owned())
 }
 
 fn site_of_url(url: &str) -> Option<String> {
     let (scheme, rest) = url.split_once("://")?;
     let host = rest.split(['/', '?', '#']).next()?;
-    let usual = match scheme {
+    let default_port = match scheme {
         "https" => ":443",
         _ => ":80",
     };
-    site(host.strip_suffix(usual).unwrap_or(host))
+    site(host.strip_suffix(default_port).unwrap_or(host))
 }
 
 /// Normalizes a host for use in a challenge. Returns `None` if it is not a valid host name.
@@ -54,11 +54,11 @@ fn site(host: &str) -> Option<String> {
     if host.is_empty() || !host.bytes().all(is_plain) {
         return None;
     }
-    let mut shown = host.as_str();
-    while shown.len() > SITE_BYTES_MAX {
-        shown = shown.split_once('.')?.1;
+    let mut suffix = host.as_str();
+    while suffix.len() > SITE_BYTES_MAX {
+        suffix = suffix.split_once('.')?.1;
     }
-    Some(shown.to_owned())
+    Some(suffix.to_owned())
 }
 
 #[cfg(test)]
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_names_a_site_of_the_pool_whoever_asks() {
+    fn challenge_always_names_a_pool_site() {
         let sites = ["one.pool.example", "two.pool.example"];
         let (one, two) = ("one.pool.example", "two.pool.example");
         assert_eq!(named(None, two, &sites), two);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn where_no_site_is_published_it_is_the_one_that_was_asked() {
+    fn requested_site_is_used_if_none_is_published() {
         assert_eq!(named(None, "127.0.0.1:8000", &[]), "127.0.0.1:8000");
         let elsewhere = Some("https://evil.example:443");
         assert_eq!(named(elsewhere, "pool.example", &[]), "evil.example");
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_long_name_the_end_is_given() {
+    fn long_host_name_is_shortened_to_its_suffix() {
         let long = format!("{}.{}.pool.example", "a".repeat(60), "b".repeat(40));
         let end = format!("{}.pool.example", "b".repeat(40));
         assert_eq!(site(&long), Some(end));

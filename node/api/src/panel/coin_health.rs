@@ -2,7 +2,7 @@
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use super::health::{NOT_SERVING, conclude};
+use super::health::{NOT_SERVING, derive_health};
 use super::runbooks::Alert;
 use crate::admin::Admin;
 use crate::dto::cluster::ClusterStatus;
@@ -39,7 +39,7 @@ const COIN_ALERTS: [Alert; 22] = [
 ///
 /// Findings about nodes and the cluster come from the default coin, whose registry contains the
 /// process metrics.
-pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
+pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
     if coins.len() < 2 {
         return;
     }
@@ -47,14 +47,14 @@ pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFind
     for (coin, findings) in coins {
         for finding in findings {
             if is_about_coin(&finding) {
-                cluster.findings.push(named(finding, &coin));
+                cluster.findings.push(with_coin(finding, &coin));
             } else if coin.params.id.is_default() {
                 cluster.findings.push(finding);
             }
         }
     }
     cluster.findings.sort_by_key(|finding| finding.severity);
-    conclude(cluster);
+    derive_health(cluster);
 }
 
 impl Admin {
@@ -79,7 +79,7 @@ impl Admin {
             };
             all.push((coin, findings));
         }
-        judge_coins(&mut own, all);
+        merge_coin_findings(&mut own, all);
         own
     }
 }
@@ -93,7 +93,7 @@ fn is_about_coin(finding: &HealthFinding) -> bool {
 
 /// Labels a finding with its coin. The default coin's keys get no prefix, so they do not change
 /// when a second coin is added.
-fn named(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
+fn with_coin(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
     if !coin.params.id.is_default() {
         finding.key = format!("{}/{}", coin.name, finding.key);
     }

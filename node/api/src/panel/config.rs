@@ -5,7 +5,7 @@ use std::net::{Ipv6Addr, SocketAddr};
 use axum::http::uri::Authority;
 use ipnet::IpNet;
 
-use crate::typed::{shorten, trimmed};
+use crate::input::{shorten, trimmed};
 
 const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
@@ -73,12 +73,12 @@ impl PanelConfig {
         if self.hosts.is_empty() {
             return Ok(LOOPBACK_HOSTS.map(str::to_owned).into());
         }
-        let names = self.hosts.iter().map(|typed| {
-            let text = trimmed(typed).trim_end_matches('/');
+        let names = self.hosts.iter().map(|input| {
+            let text = trimmed(input).trim_end_matches('/');
             let text = text.split_once("://").map_or(text, |(_, rest)| rest);
             match text.parse::<Ipv6Addr>() {
                 Ok(ip) => Ok(format!("[{ip}]")),
-                Err(_) => host_of(text).ok_or_else(|| PanelError::BadHost(shorten(typed))),
+                Err(_) => normalize_host(text).ok_or_else(|| PanelError::BadHost(shorten(input))),
             }
         });
         names.collect()
@@ -94,7 +94,7 @@ impl PanelConfig {
 }
 
 /// Returns the normalized host of `HOST[:PORT]`.
-pub(super) fn host_of(text: &str) -> Option<String> {
+pub(super) fn normalize_host(text: &str) -> Option<String> {
     let authority: Authority = text.parse().ok()?;
     let host = authority.host().trim_end_matches('.');
     (!host.is_empty() && !text.contains(['@', '*', ','])).then(|| host.to_ascii_lowercase())

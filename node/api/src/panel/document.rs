@@ -9,32 +9,32 @@ use serde_json::{Value, json};
 use utoipa::openapi::{Ref, RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use super::rights::RIGHTS;
-use crate::document::tidy::tidy;
+use super::permissions::PERMISSIONS;
+use crate::openapi::normalize::normalize;
 use crate::reading::At;
 
 /// Schemas by name.
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
 /// Returns a type's schema and registers the schemas that it references.
-pub(super) type Describe = fn(&mut Schemas) -> RefOr<Schema>;
+pub(super) type SchemaFn = fn(&mut Schemas) -> RefOr<Schema>;
 
 /// Returns the document as sorted, indented and deterministic JSON.
 pub fn openapi_json() -> String {
     let mut schemas = Schemas::new();
     let mut content =
-        |describe: Describe| json!({"application/json": {"schema": describe(&mut schemas)}});
+        |schema_fn: SchemaFn| json!({"application/json": {"schema": schema_fn(&mut schemas)}});
     let mut paths = Value::Null;
-    for right in RIGHTS.iter() {
+    for permission in PERMISSIONS.iter() {
         let mut operation = json!({
-            "x-role": role_name(right.role),
-            "responses": {"200": {"description": "Success", "content": content(right.answer)}},
+            "x-role": role_name(permission.role),
+            "responses": {"200": {"description": "Success", "content": content(permission.response)}},
         });
-        if let Some(body) = right.body {
+        if let Some(body) = permission.body {
             operation["requestBody"] = json!({"required": true, "content": content(body)});
         }
-        let method = if right.body.is_some() { "post" } else { "get" };
-        paths[&right.path][method] = operation;
+        let method = if permission.body.is_some() { "post" } else { "get" };
+        paths[&permission.path][method] = operation;
     }
     let mut document = json!({
         "openapi": "3.1.0",
@@ -42,22 +42,22 @@ pub fn openapi_json() -> String {
         "paths": paths,
         "components": {"schemas": BTreeMap::from_iter(schemas)},
     });
-    tidy(&mut document);
+    normalize(&mut document);
     format!("{document:#}\n")
 }
 
 /// Registers a type's schema and returns a reference to it.
-pub(super) fn named<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema> {
+pub(super) fn schema_ref<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema> {
     T::schemas(schemas);
     schemas.push((T::name().into(), T::schema()));
     Ref::from_schema_name(T::name()).into()
 }
 
 /// Returns the schema of a type together with the log index and ledger time at which it was read.
-pub(super) fn at_index<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema>
+pub(super) fn indexed_schema<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema>
 where
     At<T>: PartialSchema,
 {
-    named::<T>(schemas);
+    schema_ref::<T>(schemas);
     At::<T>::schema()
 }

@@ -23,16 +23,16 @@ impl Gauges {
 
     /// Reads the current values from a node's metrics. Blocks, because gathering them reads the
     /// ledger.
-    pub fn of(registry: &Registry) -> Self {
+    pub fn from_registry(registry: &Registry) -> Self {
         let families = registry.gather();
         // A value of 0 means that the metric has no data.
         let positive = |name: &str| value_of(&families, name).filter(|value| *value > 0.0);
         let whole = |name: &str| positive(name).map(|value| value as u64);
         let in_ms = |name: &str| positive(name).map(|seconds| (seconds * 1e3) as u64);
-        let certificates = CERTIFICATES.iter().filter_map(|(purpose, start)| {
+        let certificates = CERTIFICATES.iter().filter_map(|(purpose, prefix)| {
             Some(Certificate {
                 purpose: (*purpose).into(),
-                expires_at_ms: in_ms(&format!("{start}_expires_timestamp_seconds"))?,
+                expires_at_ms: in_ms(&format!("{prefix}_expires_timestamp_seconds"))?,
             })
         });
         Self {
@@ -60,8 +60,8 @@ impl Gauges {
 
 /// Returns the largest value of a gauge or counter. `name` excludes the `raftpool_` prefix.
 fn value_of(families: &[MetricFamily], name: &str) -> Option<f64> {
-    let is_it = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
-    let family = families.iter().find(is_it)?;
+    let has_name = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
+    let family = families.iter().find(has_name)?;
     let is_counter = family.get_field_type() == MetricType::COUNTER;
     let values = family.get_metric().iter().map(|metric| match is_counter {
         true => metric.get_counter().get_value(),

@@ -8,10 +8,10 @@ use std::collections::BTreeSet;
 
 use super::runbooks::Alert;
 use crate::dto::cluster::{ClusterNode, ClusterStatus, Health};
-use crate::dto::names::Role;
+use crate::dto::enums::Role;
 use crate::dto::node::Daemon;
 use crate::dto::panel::{Gauges, HealthFinding, Severity};
-use raftpool_ledger::text::{counted, duration};
+use raftpool_ledger::text::{duration, pluralize};
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -24,7 +24,7 @@ const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
 const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
-const NOTICE_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
+const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
 /// The fault of a node whose price feed or gateways have no usable price.
 pub const PRICE_FAULT: &str = "price";
@@ -42,13 +42,13 @@ pub const TEST_MODE_FAULT: &str = "test_mode";
 pub(super) const NOT_SERVING: &str = "not_serving";
 
 /// Sets a status's findings and derives its health and problems from them.
-pub fn judge(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
+pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
-    conclude(cluster);
+    derive_health(cluster);
 }
 
 /// Derives the health and the problems of a status from its findings.
-pub(super) fn conclude(cluster: &mut ClusterStatus) {
+pub(super) fn derive_health(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
     let problems = found.filter(|finding| finding.severity < Severity::Info);
     cluster.problems = problems.map(HealthFinding::line).collect();
@@ -65,7 +65,7 @@ pub(super) fn conclude(cluster: &mut ClusterStatus) {
 /// are delayed.
 pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
     use Alert as A;
-    let of_nodes = [
+    let node_alerts = [
         A::NodeDown,
         A::NodeStopped,
         A::FollowerLags,
@@ -73,7 +73,7 @@ pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
         A::TemplateStale,
         A::DiskFull,
     ];
-    let of_payouts = [
+    let payout_alerts = [
         A::PayoutsPaused,
         A::PayoutStuck,
         A::ApprovalWanted,
@@ -82,10 +82,10 @@ pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
     ];
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);
     let health = match cluster.health {
-        Health::Degraded if are_all_serving && !has_any(cluster, &of_nodes) => Health::Healthy,
+        Health::Degraded if are_all_serving && !has_any(cluster, &node_alerts) => Health::Healthy,
         health => health,
     };
-    (health, has_any(cluster, &of_payouts))
+    (health, has_any(cluster, &payout_alerts))
 }
 
 fn has_any(cluster: &ClusterStatus, alerts: &[Alert]) -> bool {
@@ -100,15 +100,15 @@ pub fn findings(
     payouts_paused_reason: Option<&str>,
     now_ms: u64,
 ) -> Vec<HealthFinding> {
-    let mut found = Found::default();
-    found.of_cluster(cluster);
-    found.of_price(cluster);
+    let mut found = FindingCollector::default();
+    found.check_cluster(cluster);
+    found.check_price(cluster);
     if let Some(reason) = payouts_paused_reason {
         found.add(Alert::PayoutsPaused, format!("payouts are paused: {reason}"));
     }
     for node in &cluster.nodes {
         found.node_id = Some(node.id);
-        found.of_node(node, now_ms);
+        found.check_node(node, now_ms);
     }
     found.all.sort_by_key(|finding| finding.severity);
     found.all
@@ -125,32 +125,33 @@ fn brief_cause(chain: &str, address: &str) -> String {
 }
 
 #[derive(Default)]
-struct Found {
+struct FindingCollector {
     all: Vec<HealthFinding>,
     /// The node that is being checked.
     node_id: Option<u64>,
 }
 
-impl Found {
-    fn of_cluster(&mut self, cluster: &ClusterStatus) {
+impl FindingCollector {
+    fn check_cluster(&mut self, cluster: &ClusterStatus) {
         let nodes = || cluster.nodes.iter();
         let voters = nodes().filter(|node| node.is_voter);
-        let (all, there) = (voters.clone().count(), voters.filter(|node| node.reachable).count());
+        let (all, reachable) =
+            (voters.clone().count(), voters.filter(|node| node.reachable).count());
         // A node keeps reporting its last leader until it learns of a new one.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
-        if there <= all / 2 {
-            let summary = format!("only {there} of {all} voters are reachable");
+        if reachable <= all / 2 {
+            let summary = format!("only {reachable} of {all} voters are reachable");
             self.add(Alert::InsufficientMembers, summary);
         } else if leader.is_none_or(|leader| leader.role != Role::Leader) {
             self.add(Alert::NoLeader, "no leader is known");
         }
         if all == 2 {
             let summary = "a cluster with two voters stops if either one fails; add a third voter";
-            self.add_about("two_voters", None, summary.into());
+            self.add_keyed("two_voters", None, summary.into());
         }
         let lacks_backup = |node: &ClusterNode| {
-            let vitals = node.vitals.as_ref();
-            vitals.is_some_and(|vitals| vitals.gauges.backup_at_ms.is_none())
+            let report = node.vitals.as_ref();
+            report.is_some_and(|report| report.gauges.backup_at_ms.is_none())
         };
         if all > 0 && nodes().all(lacks_backup) {
             self.add(Alert::NoBackup, "no node has a backup of the ledger");
@@ -171,7 +172,7 @@ impl Found {
 
     /// Adds one finding for the whole pool, preferably from the leader, which knows the state of
     /// the price sources.
-    fn of_price(&mut self, cluster: &ClusterStatus) {
+    fn check_price(&mut self, cluster: &ClusterStatus) {
         let reports = cluster.nodes.iter().filter_map(|node| {
             let faults = &node.vitals.as_ref()?.faults;
             Some((node.id, faults.iter().find(|it| it.kind == PRICE_FAULT)?))
@@ -181,7 +182,7 @@ impl Found {
         }
     }
 
-    fn of_node(&mut self, node: &ClusterNode, now_ms: u64) {
+    fn check_node(&mut self, node: &ClusterNode, now_ms: u64) {
         if !node.reachable {
             let causes = node.errors.iter().map(|it| brief_cause(it, &node.address));
             let causes: String = causes.map(|cause| format!(": {cause}")).collect();
@@ -192,7 +193,7 @@ impl Found {
             self.add(Alert::FollowerLags, format!("{lag} log entries behind"));
         }
         // This fault has its own finding, which already explains why the node is not serving.
-        let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
+        let mut faults = node.vitals.iter().flat_map(|report| &report.faults);
         let has_stopped_jobs = faults.any(|fault| fault.kind == JOBS_FAULT);
         if let Some(phase) = &node.drain_phase {
             self.add(Alert::DrainedTooLong, format!("out of service ({phase})"));
@@ -200,33 +201,33 @@ impl Found {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");
-            self.add_about(NOT_SERVING, None, summary);
+            self.add_keyed(NOT_SERVING, None, summary);
         }
-        let Some(vitals) = &node.vitals else {
+        let Some(report) = &node.vitals else {
             // Older versions report errors only as text.
             for error in &node.errors {
-                self.add_about("error", None, error.clone());
+                self.add_keyed("error", None, error.clone());
             }
             return;
         };
-        for fault in vitals.faults.iter().filter(|it| it.kind != PRICE_FAULT) {
-            let alert = Alert::of_fault(&fault.kind);
-            if let Some(finding) = self.add_about(&fault.kind, alert, fault.detail.clone()) {
+        for fault in report.faults.iter().filter(|it| it.kind != PRICE_FAULT) {
+            let alert = Alert::from_fault(&fault.kind);
+            if let Some(finding) = self.add_keyed(&fault.kind, alert, fault.detail.clone()) {
                 finding.fault = Some(fault.kind.clone());
             }
         }
-        self.of_daemons(&vitals.daemons);
-        self.of_process(&vitals.gauges, now_ms);
-        self.of_backups(&vitals.gauges, now_ms);
-        self.of_disks(&vitals.gauges);
-        self.of_certificates(&vitals.gauges, now_ms);
+        self.check_daemons(&report.daemons);
+        self.check_process(&report.gauges, now_ms);
+        self.check_backups(&report.gauges, now_ms);
+        self.check_disks(&report.gauges);
+        self.check_certificates(&report.gauges, now_ms);
     }
 
-    fn of_daemons(&mut self, daemons: &[Daemon]) {
+    fn check_daemons(&mut self, daemons: &[Daemon]) {
         for Daemon { name, problem, .. } in daemons.iter().filter(|daemon| !daemon.healthy) {
             let problem = problem.as_deref().unwrap_or("no response yet");
             let summary = format!("daemon {name} is not in use: {problem}");
-            self.add_about(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
+            self.add_keyed(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
         }
         let heights = || daemons.iter().filter_map(|daemon| daemon.height);
         let apart = heights().max().unwrap_or(0) - heights().min().unwrap_or(0);
@@ -235,7 +236,7 @@ impl Found {
         }
     }
 
-    fn of_process(&mut self, gauges: &Gauges, now_ms: u64) {
+    fn check_process(&mut self, gauges: &Gauges, now_ms: u64) {
         if let Some(age_ms) = gauges.template_age_ms.filter(|age| *age > TEMPLATE_AGE_MS_MAX) {
             let summary = format!("no new block template for {} seconds", age_ms / 1_000);
             self.add(Alert::TemplateStale, summary);
@@ -246,14 +247,15 @@ impl Found {
         if gauges.is_ledger_unreadable {
             self.add(Alert::LedgerUnreadable, "cannot read the ledger");
         }
-        if let Some(wait_ms) = gauges.notice_wait_ms.filter(|wait| *wait > NOTICE_WAIT_MS_MAX) {
+        if let Some(wait_ms) = gauges.notice_wait_ms.filter(|wait| *wait > NOTIFICATION_WAIT_MS_MAX)
+        {
             let wait = duration(wait_ms - wait_ms % MINUTE_MS);
             let summary = format!("a notification is {wait} overdue");
             self.add(Alert::NoticesStuck, summary);
         }
     }
 
-    fn of_backups(&mut self, gauges: &Gauges, now_ms: u64) {
+    fn check_backups(&mut self, gauges: &Gauges, now_ms: u64) {
         let Some(at_ms) = gauges.backup_at_ms else {
             if gauges.backup_failures > 0 {
                 self.add(Alert::BackupOld, "no backup exists and backups are failing");
@@ -274,10 +276,10 @@ impl Found {
         }
     }
 
-    fn of_disks(&mut self, gauges: &Gauges) {
+    fn check_disks(&mut self, gauges: &Gauges) {
         for (disk, left_ms) in gauges.disks_full_in_ms() {
             if left_ms < DISK_LEFT_MS_MIN {
-                let days = counted(left_ms.div_ceil(DAY_MS), "day");
+                let days = pluralize(left_ms.div_ceil(DAY_MS), "day");
                 let summary =
                     format!("at its current growth, the {disk} disk will be full within {days}");
                 self.add(Alert::DiskFillingUp, summary);
@@ -285,7 +287,7 @@ impl Found {
         }
     }
 
-    fn of_certificates(&mut self, gauges: &Gauges, now_ms: u64) {
+    fn check_certificates(&mut self, gauges: &Gauges, now_ms: u64) {
         for certificate in &gauges.certificates {
             let purpose = certificate.purpose.as_str();
             let left_ms = certificate.expires_at_ms.saturating_sub(now_ms);
@@ -294,13 +296,13 @@ impl Found {
             if matches!(purpose, "peer" | "authority") || left_ms >= CERTIFICATE_LEFT_MS_MIN {
                 continue;
             }
-            let about = format!("{purpose} certificate");
+            let subject = format!("{purpose} certificate");
             let summary = match left_ms.div_ceil(DAY_MS) {
-                0 => format!("the {about} has expired"),
-                1 => format!("the {about} expires within a day"),
-                days => format!("the {about} expires within {days} days"),
+                0 => format!("the {subject} has expired"),
+                1 => format!("the {subject} expires within a day"),
+                days => format!("the {subject} expires within {days} days"),
             };
-            self.add_about(&about, Some(Alert::CertificateExpiring), summary);
+            self.add_keyed(&subject, Some(Alert::CertificateExpiring), summary);
         }
         if gauges.is_api_certificate_faulty {
             self.add(Alert::CertificateFaulty, "there is a problem with the API certificate");
@@ -308,20 +310,20 @@ impl Found {
     }
 
     fn add(&mut self, alert: Alert, summary: impl Into<String>) {
-        self.add_about(alert.name(), Some(alert), summary.into());
+        self.add_keyed(alert.name(), Some(alert), summary.into());
     }
 
     /// Adds a finding and returns it. If the node already has a finding on this subject, appends to
     /// that one and returns `None`.
-    fn add_about(
+    fn add_keyed(
         &mut self,
-        about: &str,
+        subject: &str,
         alert: Option<Alert>,
         summary: String,
     ) -> Option<&mut HealthFinding> {
         let key = match self.node_id {
-            Some(node_id) => format!("{node_id}/{about}"),
-            None => about.to_owned(),
+            Some(node_id) => format!("{node_id}/{subject}"),
+            None => subject.to_owned(),
         };
         if let Some(same) = self.all.iter_mut().find(|finding| finding.key == key) {
             same.summary = format!("{}; {summary}", same.summary);

@@ -15,8 +15,8 @@ use raftpool_ledger::sales::WHOLE_CURRENCIES;
 use raftpool_ledger::users::has_second_factor;
 use raftpool_ledger::view::LedgerView;
 
-use super::health::judge;
-use super::rights::{self, RIGHTS};
+use super::health::evaluate;
+use super::permissions::{self, PERMISSIONS};
 use super::runbooks;
 use crate::accounts::{self, Caller};
 use crate::admin::{self, Admin};
@@ -24,7 +24,7 @@ use crate::coins::split_page;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::{Operator, PoolHealth, Runbook};
 use crate::dto::settings;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
@@ -41,13 +41,13 @@ pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
         .route(paths::HEALTH.path(), get(health))
         .route(paths::RUNBOOK.path(), get(runbook))
         .merge(admin::invitations::router())
-        .route_layer(middleware::from_fn(rights::judge))
-        .merge(accounts::entrance::<Admin>().split_for_parts().0)
+        .route_layer(middleware::from_fn(permissions::authorize))
+        .merge(accounts::login_routes::<Admin>().split_for_parts().0)
         .merge(accounts::invitee::router::<Admin>())
         .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
             page(site, method, uri, headers)
         })
-        .method_not_allowed_fallback(admin::wrong_method)
+        .method_not_allowed_fallback(admin::method_not_allowed)
         .layer(DefaultBodyLimit::max(admin::BODY_BYTES_MAX))
         .with_state(admin)
 }
@@ -60,16 +60,16 @@ async fn operator(
     let role = caller.record.role();
     let has_price = admin.reader.read(None, |view| view.is_price_set_in_panel());
     let has_price = has_price.await?.value;
-    let allowed = RIGHTS
+    let allowed = PERMISSIONS
         .iter()
-        .filter(|right| right.is_change && right.role <= role)
-        .filter(|right| has_price || right.path != paths::CHANGE_PRICE.path());
+        .filter(|permission| permission.is_change && permission.role <= role)
+        .filter(|permission| has_price || permission.path != paths::CHANGE_PRICE.path());
     let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
-        may_post: allowed.map(|right| right.path.clone()).collect(),
+        may_post: allowed.map(|permission| permission.path.clone()).collect(),
         setting_fields: settings::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
@@ -78,13 +78,13 @@ async fn operator(
 }
 
 /// `GET /admin/v1/health`
-async fn health(State(admin): State<Admin>, asked: Asked) -> Result<At<PoolHealth>, Problem> {
+async fn health(State(admin): State<Admin>, query: QueryParams) -> Result<At<PoolHealth>, Problem> {
     // The status may be a second old, and an operator who has just paused payouts expects to see
     // the pause.
-    let pauses = admin.reader.read(asked.min_index, pauses).await?;
+    let pauses = admin.reader.read(query.min_index, pauses).await?;
     let amend = |coin: CoinId, status: &mut ClusterStatus| {
         let paused = pauses.value.get(&coin).map(String::as_str);
-        judge(status, paused, admin.now_ms());
+        evaluate(status, paused, admin.now_ms());
     };
     let cluster = admin.status_of_all_coins(amend).await;
     let findings = cluster.findings.clone();
@@ -118,5 +118,5 @@ async fn page(site: Arc<Site>, method: Method, uri: Uri, headers: HeaderMap) -> 
     if method.is_safe() && site::is_page(&uri) && !rest.starts_with(PAGES) {
         return Redirect::to(&start).into_response();
     }
-    site.answer(&method, uri, &headers, &[], None).await
+    site.respond(&method, uri, &headers, &[], None).await
 }

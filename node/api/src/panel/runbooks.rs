@@ -58,7 +58,7 @@ alerts! {
 impl Alert {
     /// Returns the alert for a fault that a node reports, or `None` if the fault's own message says
     /// what to do.
-    pub(super) fn of_fault(kind: &str) -> Option<Self> {
+    pub(super) fn from_fault(kind: &str) -> Option<Self> {
         Some(match kind {
             "twin" | "address" | "coin" => return None,
             "clock" | "ledger_time" => Self::ClockWrong,

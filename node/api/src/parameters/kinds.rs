@@ -4,23 +4,23 @@ use std::ops::{Deref, RangeInclusive};
 
 use raftpool_ledger::command::Account;
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
-use raftpool_ledger::view::{account_name, account_of_name, accounts};
+use raftpool_ledger::view::{account_by_name, account_name, accounts};
 use utoipa::openapi::Object;
 use utoipa::openapi::schema::{ObjectBuilder, SchemaFormat, SchemaType, Type};
 
 use super::Parameter;
+use crate::dto::open_enum::ApiEnum;
 use crate::dto::page::{ROWS_DEFAULT, ROWS_MAX};
-use crate::dto::word::Words;
+use crate::input::{is_address, shorten, trimmed};
 use crate::problem::Problem;
-use crate::typed::{is_address, shorten, trimmed};
 
 /// Maximum length of a cursor or name. Those in the ledger are far shorter.
 pub(crate) const TEXT_LENGTH_MAX: usize = 256;
 
 /// A type that a parameter's value can be parsed into.
-pub(crate) trait Kind: Sized {
+pub(crate) trait ParamValue: Sized {
     /// Returns the OpenAPI schema.
-    fn form() -> Object;
+    fn param_schema() -> Object;
 
     /// Parses the value. `name` is used in error messages.
     fn read(name: &str, text: &str) -> Result<Self, Problem>;
@@ -57,13 +57,13 @@ impl Deref for Address {
 }
 
 impl Parameter for Rows {
-    fn form() -> Object {
-        let form = number().minimum(Some(1)).maximum(Some(ROWS_MAX));
-        form.default(Some(ROWS_DEFAULT.into())).build()
+    fn param_schema() -> Object {
+        let param_schema = number().minimum(Some(1)).maximum(Some(ROWS_MAX));
+        param_schema.default(Some(ROWS_DEFAULT.into())).build()
     }
 
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem> {
-        let limit = match given {
+    fn read(name: &str, input: Option<&str>) -> Result<Self, Problem> {
+        let limit = match input {
             None => return Ok(ROWS_DEFAULT),
             Some(text) => usize::try_from(u64::read(name, text)?).unwrap_or(usize::MAX),
         };
@@ -75,8 +75,8 @@ impl Parameter for Rows {
     }
 }
 
-impl Kind for u64 {
-    fn form() -> Object {
+impl ParamValue for u64 {
+    fn param_schema() -> Object {
         number().minimum(Some(0)).maximum(Some(usize::MAX)).build()
     }
 
@@ -96,8 +96,8 @@ impl Kind for u64 {
     }
 }
 
-impl Kind for Year {
-    fn form() -> Object {
+impl ParamValue for Year {
+    fn param_schema() -> Object {
         let (first, last) = YEARS.into_inner();
         number().minimum(Some(first)).maximum(Some(last)).build()
     }
@@ -112,10 +112,10 @@ impl Kind for Year {
     }
 }
 
-impl Kind for Cursor {
-    fn form() -> Object {
-        let form = text().min_length(Some(1));
-        form.max_length(Some(TEXT_LENGTH_MAX)).build()
+impl ParamValue for Cursor {
+    fn param_schema() -> Object {
+        let param_schema = text().min_length(Some(1));
+        param_schema.max_length(Some(TEXT_LENGTH_MAX)).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
@@ -130,8 +130,8 @@ impl Kind for Cursor {
 }
 
 /// A name in the ledger, which may be empty.
-impl Kind for String {
-    fn form() -> Object {
+impl ParamValue for String {
+    fn param_schema() -> Object {
         text().max_length(Some(TEXT_LENGTH_MAX)).build()
     }
 
@@ -146,30 +146,30 @@ impl Kind for String {
     }
 }
 
-impl Kind for Address {
-    fn form() -> Object {
-        text_like("^[0-9A-Za-z:]+$", Some(ADDRESS_BYTES_MAX))
+impl ParamValue for Address {
+    fn param_schema() -> Object {
+        pattern_schema("^[0-9A-Za-z:]+$", Some(ADDRESS_BYTES_MAX))
     }
 
-    fn read(name: &str, given: &str) -> Result<Self, Problem> {
-        let text = trimmed(given);
+    fn read(name: &str, input: &str) -> Result<Self, Problem> {
+        let text = trimmed(input);
         if is_address(text) {
             return Ok(Self(text.to_owned()));
         }
-        let given = shorten(text);
-        let problem = format!("invalid value \"{given}\": expected a wallet address");
+        let input = shorten(text);
+        let problem = format!("invalid value \"{input}\": expected a wallet address");
         Err(Problem::parameter(name, problem))
     }
 }
 
 /// A ledger account.
-impl Kind for Account {
-    fn form() -> Object {
+impl ParamValue for Account {
+    fn param_schema() -> Object {
         text().enum_values(Some(accounts().map(account_name))).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        account_of_name(text).ok_or_else(|| {
+        account_by_name(text).ok_or_else(|| {
             let problem = format!("unknown ledger account \"{}\"", shorten(text));
             Problem::parameter(name, problem)
         })
@@ -177,17 +177,17 @@ impl Kind for Account {
 }
 
 /// A string enum.
-impl<T: Words> Kind for T {
-    fn form() -> Object {
-        text().enum_values(Some(T::all().map(T::word))).build()
+impl<T: ApiEnum> ParamValue for T {
+    fn param_schema() -> Object {
+        text().enum_values(Some(T::all().map(T::wire_name))).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        let found = T::all().find(|known| known.word() == text);
+        let found = T::all().find(|known| known.wire_name() == text);
         found.ok_or_else(|| {
-            let known: Vec<_> = T::all().map(T::word).collect();
-            let (known, given) = (known.join(", "), shorten(text));
-            Problem::parameter(name, format!("invalid value \"{given}\": expected one of {known}"))
+            let known: Vec<_> = T::all().map(T::wire_name).collect();
+            let (known, input) = (known.join(", "), shorten(text));
+            Problem::parameter(name, format!("invalid value \"{input}\": expected one of {known}"))
         })
     }
 }
@@ -204,6 +204,6 @@ fn text() -> ObjectBuilder {
 }
 
 /// Returns the schema of a string with a pattern and an optional maximum length.
-pub(crate) fn text_like(pattern: &str, length_max: Option<usize>) -> Object {
+pub(crate) fn pattern_schema(pattern: &str, length_max: Option<usize>) -> Object {
     text().pattern(Some(pattern)).max_length(length_max).build()
 }

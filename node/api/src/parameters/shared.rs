@@ -2,9 +2,9 @@
 
 use raftpool_ledger::series::Step;
 
-use super::{Address, Cursor, Rows, takes};
+use super::{Address, Cursor, Rows, query_params};
 
-takes! {
+query_params! {
     /// A page of a list by name.
     ByName {
         /// Pagination cursor: the `next_after` value of the previous page.
@@ -14,7 +14,7 @@ takes! {
     }
 }
 
-takes! {
+query_params! {
     /// A page of a list back in time.
     BackInTime {
         /// Pagination cursor: the `next_before` value of the previous page.
@@ -24,7 +24,7 @@ takes! {
     }
 }
 
-takes! {
+query_params! {
     /// A page of the parts of a block, or of one that would be found now.
     Parts {
         /// Block amount to assume for the calculation, in atomic units.
@@ -38,7 +38,7 @@ takes! {
     }
 }
 
-takes! {
+query_params! {
     /// A stretch of a series.
     Stretch {
         /// Interval length; defaults to `hour`.

@@ -5,47 +5,47 @@ use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 
 use crate::dto::Hash;
 use crate::dto::block::Block;
-use crate::dto::names::BlockState;
+use crate::dto::enums::BlockState;
 use crate::dto::reward::Reward;
 use crate::number::ratio;
 use crate::privacy::redact;
-use crate::weights::WeightsKept;
+use crate::weights::WeightsCache;
 
 impl Block {
     /// Returns the public view of a block, without hidden addresses.
     pub(crate) fn read(view: &LedgerView<'_>, block: view::Block) -> Result<Self, StateError> {
         let is_finder_hidden = view.is_hidden(&block.miner)?;
-        let mut shown = Self::from(block);
-        if let Some(reason) = &mut shown.orphan_reason {
+        let mut public = Self::from(block);
+        if let Some(reason) = &mut public.orphan_reason {
             redact(view, reason)?;
         }
         Ok(match is_finder_hidden {
-            false => shown,
-            true => Self { miner: None, worker: None, is_finder_hidden, ..shown },
+            false => public,
+            true => Self { miner: None, worker: None, is_finder_hidden, ..public },
         })
     }
 }
 
 /// The miner whose rewards are read, and the state shared by all blocks of the read.
-pub(crate) struct Whose<'a> {
+pub(crate) struct RewardContext<'a> {
     address: &'a str,
     /// The miner's number.
     number: u64,
     /// The total number of blocks.
     blocks: u64,
-    kept: &'a WeightsKept,
+    weights: &'a WeightsCache,
 }
 
-impl<'a> Whose<'a> {
+impl<'a> RewardContext<'a> {
     /// Returns `None` if the miner is not in the ledger.
     pub(crate) fn find(
         view: &LedgerView<'_>,
         address: &'a str,
-        kept: &'a WeightsKept,
+        weights: &'a WeightsCache,
     ) -> Result<Option<Self>, StateError> {
         let blocks = view.totals()?.blocks;
         let number = view.miner_number(address)?;
-        Ok(number.map(|number| Self { address, number, blocks, kept }))
+        Ok(number.map(|number| Self { address, number, blocks, weights }))
     }
 }
 
@@ -54,7 +54,7 @@ impl Reward {
     pub(crate) fn read(
         view: &LedgerView<'_>,
         block: &view::Block,
-        of: &Whose<'_>,
+        context: &RewardContext<'_>,
     ) -> Result<Option<Self>, StateError> {
         let status = BlockState::from(&block.status);
         let (amount, settled_at_ms) = match block.status {
@@ -64,8 +64,9 @@ impl Reward {
             }
             BlockStatus::Orphaned { .. } => return Ok(None),
         };
-        let weight = || of.kept.of(view, block.number, of.number, of.blocks);
-        let part = block.part_of(amount, of.address, weight)?;
+        let weight =
+            || context.weights.weight_of(view, block.number, context.number, context.blocks);
+        let part = block.part_of(amount, context.address, weight)?;
         if part == 0 {
             return Ok(None);
         }

@@ -15,7 +15,7 @@ const DAY_MS: u64 = Step::Day.length_ms();
 const DAYS: u64 = 14;
 /// Maximum number of lines read for one response. A fast chain has 17,280 blocks a day.
 const LINES_READ_MAX: usize = 20_000;
-const LINES_AT_ONCE: usize = 256;
+const BATCH_LINES: usize = 256;
 
 impl MinerEarnings {
     pub(crate) fn read(
@@ -27,8 +27,8 @@ impl MinerEarnings {
         let (mut credits, mut lines_left) = (Credits::all(address), LINES_READ_MAX);
         let mut take_since = |since_ms| credits.take_since(view, since_ms, &mut lines_left);
         let (mut items, mut last_day_atomic) = (Vec::<DayEarnings>::new(), None);
-        for back in 0..DAYS {
-            let start_ms = (now_ms / DAY_MS).saturating_sub(back) * DAY_MS;
+        for days_ago in 0..DAYS {
+            let start_ms = (now_ms / DAY_MS).saturating_sub(days_ago) * DAY_MS;
             let mut later_atomic = 0;
             // The last 24 hours start within yesterday.
             if let [today] = items.as_slice()
@@ -97,7 +97,7 @@ impl<'a> Credits<'a> {
     }
 
     fn read_more(&mut self, view: &LedgerView<'_>) -> Result<(), StateError> {
-        let page = statement_page(view, self.address, self.before, LINES_AT_ONCE)?;
+        let page = statement_page(view, self.address, self.before, BATCH_LINES)?;
         self.before = page.next_before;
         for (entry, line) in &page.items {
             self.read.push_back((entry.time_ms, self.earned(entry, line)));

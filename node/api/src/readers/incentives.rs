@@ -21,13 +21,13 @@ use crate::number::ratio;
 type Result<T> = std::result::Result<T, StateError>;
 
 /// A ledger view with the current settings and time.
-pub(crate) struct Today<'v, 's> {
+pub(crate) struct IncentivesReader<'v, 's> {
     view: &'v LedgerView<'s>,
     settings: Settings,
     now_ms: u64,
 }
 
-impl<'v, 's> Today<'v, 's> {
+impl<'v, 's> IncentivesReader<'v, 's> {
     /// Uses the later of the node's clock and the ledger time, which does not advance in an idle
     /// pool.
     pub(crate) fn read(view: &'v LedgerView<'s>, now_ms: u64) -> Result<Self> {
@@ -63,12 +63,12 @@ impl<'v, 's> Today<'v, 's> {
     /// Returns a miner's public incentives. A joint status is omitted: it is the same for all of an
     /// account's addresses and would link them.
     pub(crate) fn miner(&self, address: &str) -> Result<MinerIncentives> {
-        let stands = self.stands(address)?;
-        let today = self.fee(address, stands)?;
-        let is_counted_with_others = stands.is_some_and(|stands| stands.addresses > 1);
-        let alone = stands.filter(|_| !is_counted_with_others);
-        let standing = alone.map(|stands| self.standing(address, stands, today.rebate_bps));
-        Ok(MinerIncentives { standing: standing.transpose()?, is_counted_with_others, today })
+        let metrics = self.metrics(address)?;
+        let today = self.fee(address, metrics)?;
+        let is_counted_with_others = metrics.is_some_and(|metrics| metrics.addresses > 1);
+        let alone = metrics.filter(|_| !is_counted_with_others);
+        let tier_status = alone.map(|metrics| self.tier_status(address, metrics, today.rebate_bps));
+        Ok(MinerIncentives { standing: tier_status.transpose()?, is_counted_with_others, today })
     }
 
     pub(crate) fn referral(&self, address: &str) -> Result<OwnReferral> {
@@ -78,22 +78,22 @@ impl<'v, 's> Today<'v, 's> {
     pub(crate) fn account(&self, user: &User) -> Result<AccountIncentives> {
         let owned = addresses_in(user, self.view.coin_id()).filter(|each| each.is_owned);
         let owned: Vec<&str> = owned.map(|each| each.miner.as_str()).collect();
-        let (mut standing, mut addresses) = (None, Vec::new());
+        let (mut tier_status, mut addresses) = (None, Vec::new());
         if let Some(&any) = owned.first() {
             // Both calls read all of the account's addresses and return the same result for each.
-            let (stands, until_ms) = (self.stands(any)?, self.view.bindable_until_ms(any)?);
-            standing = stands.map(|stands| self.standing(any, stands, 0));
+            let (metrics, until_ms) = (self.metrics(any)?, self.view.bindable_until_ms(any)?);
+            tier_status = metrics.map(|metrics| self.tier_status(any, metrics, 0));
             for address in owned {
                 addresses.push(OwnedIncentives {
                     address: address.to_owned(),
-                    today: self.fee(address, stands)?,
+                    today: self.fee(address, metrics)?,
                     referral: self.referral_until(address, until_ms)?,
                 });
             }
         }
         let unsigned_payees = self.unsigned_payees(user)?;
         Ok(AccountIncentives {
-            standing: standing.transpose()?,
+            standing: tier_status.transpose()?,
             addresses,
             referrer: self.view.referrer(user.id)?.map(|referrer| OwnReferrer {
                 code: referrer.code,
@@ -120,43 +120,44 @@ impl<'v, 's> Today<'v, 's> {
     }
 
     /// Returns `None` if incentives are disabled.
-    fn stands(&self, address: &str) -> Result<Option<incentives::Standing>> {
-        let read = |_| self.view.standing(address, day_of(self.now_ms));
+    fn metrics(&self, address: &str) -> Result<Option<incentives::TierMetrics>> {
+        let read = |_| self.view.tier_metrics(address, day_of(self.now_ms));
         self.settings.incentives.as_ref().map(read).transpose()
     }
 
-    fn fee(&self, address: &str, stands: Option<incentives::Standing>) -> Result<FeeToday> {
-        let ruled = self.settings.incentives.as_ref().zip(stands);
-        let rebate_bps = ruled.map_or(0, |(rules, stands)| rebate_bps(rules, address, stands));
+    fn fee(&self, address: &str, metrics: Option<incentives::TierMetrics>) -> Result<FeeToday> {
+        let applicable = self.settings.incentives.as_ref().zip(metrics);
+        let rebate_bps =
+            applicable.map_or(0, |(rules, metrics)| rebate_bps(rules, address, metrics));
         Ok(FeeToday {
             rebate_bps,
-            fee: self.scheme_fee(self.view.terms(address)?.scheme, rebate_bps),
+            fee: self.scheme_fee(self.view.miner_settings(address)?.scheme, rebate_bps),
             open_fees_atomic: self.view.open_fees_atomic(address)?.into(),
         })
     }
 
     /// Returns the tier status. Tiers whose rebate does not exceed `current_bps` are not listed as
     /// next tiers.
-    fn standing(
+    fn tier_status(
         &self,
         address: &str,
-        stands: incentives::Standing,
-        has_bps: u32,
+        metrics: incentives::TierMetrics,
+        current_bps: u32,
     ) -> Result<Standing> {
-        let best = self.tiers().rfind(|tier| stands.reaches(tier));
+        let best = self.tiers().rfind(|tier| metrics.reaches(tier));
         let tier_rebate_bps = best.map_or(0, |tier| tier.rebate_bps);
-        let is_better = |tier: &FeeTier| tier.rebate_bps > tier_rebate_bps.max(has_bps);
+        let is_better = |tier: &FeeTier| tier.rebate_bps > tier_rebate_bps.max(current_bps);
         let next_tiers = self.tiers().filter(is_better).map(|tier| NextTier {
             hashrate_min: tier.hashrate_min,
             days_min: tier.days_min,
             rebate_bps: tier.rebate_bps,
-            hashrate_lacking: tier.hashrate_min.saturating_sub(stands.hashrate),
-            days_lacking: tier.days_min.saturating_sub(stands.loyal_days),
+            hashrate_lacking: tier.hashrate_min.saturating_sub(metrics.hashrate),
+            days_lacking: tier.days_min.saturating_sub(metrics.loyal_days),
         });
         Ok(Standing {
-            addresses: stands.addresses,
-            hashrate: stands.hashrate,
-            loyal_days: stands.loyal_days,
+            addresses: metrics.addresses,
+            hashrate: metrics.hashrate,
+            loyal_days: metrics.loyal_days,
             tier_rebate_bps,
             next_tiers: next_tiers.collect(),
             bonus: self.progress(address)?,
@@ -208,11 +209,11 @@ impl<'v, 's> Today<'v, 's> {
 
     fn scheme_fee(&self, scheme: Scheme, rebate_bps: u32) -> SchemeFee {
         let fee_bps = fee_bps(&self.settings, scheme);
-        let left = u128::from(fee_bps) * 10_000_u128.saturating_sub(rebate_bps.into());
+        let net = u128::from(fee_bps) * 10_000_u128.saturating_sub(rebate_bps.into());
         SchemeFee {
             scheme: scheme.into(),
             fee_bps,
-            effective_fee: ratio(left, 10_000 * 10_000).unwrap_or_default(),
+            effective_fee: ratio(net, 10_000 * 10_000).unwrap_or_default(),
         }
     }
 }
@@ -278,7 +279,7 @@ impl From<NextBonus> for AnnouncedBonus {
             first_day: bonus.period.first_day,
             last_day: bonus.period.last_day,
             ends_at_ms: start_ms(bonus.period.last_day + 1),
-            pot_atomic: bonus.pot_atomic.into(),
+            pot_atomic: bonus.bonus_pool_atomic.into(),
             pool_work: bonus.pool_work.into(),
             mark_work: bonus.mark_work.into(),
         }
@@ -295,7 +296,7 @@ impl From<Bonus> for PastBonus {
             mark_work: bonus.mark_work.into(),
             shared_work: bonus.shared_work.into(),
             addresses: bonus.addresses,
-            pot_atomic: bonus.pot_atomic.into(),
+            pot_atomic: bonus.bonus_pool_atomic.into(),
             paid_atomic: bonus.paid_atomic.into(),
         }
     }

@@ -5,25 +5,25 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
-use crate::census::Counted;
 use crate::dto::Decimal;
 use crate::dto::block::amount_of;
+use crate::dto::enums::Ranking;
 use crate::dto::miner::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
-use crate::dto::names::Ranking;
-use crate::dto::rules::Preferences;
+use crate::dto::payout_rules::Preferences;
 use crate::dto::worker::OfflineAfter;
 use crate::dto::worker::{Hashrates, WorkerCounts, last_day};
-use crate::facts::TemplateFacts;
+use crate::miner_stats::MinerStats;
+use crate::node_info::TemplateInfo;
 
 impl TopMiners {
-    pub(crate) fn new(counted: &Counted, by: Ranking, limit: usize) -> Self {
+    pub(crate) fn new(census: &MinerStats, by: Ranking, limit: usize) -> Self {
         let rows = match by {
-            Ranking::Window => &counted.by_window,
-            Ranking::Paid => &counted.by_paid,
-            Ranking::Hashrate => &counted.by_hashrate,
+            Ranking::Window => &census.by_window,
+            Ranking::Paid => &census.by_paid,
+            Ranking::Hashrate => &census.by_hashrate,
         };
         let item = |(miner, hashrate): &(view::Miner, u64)| TopMiner {
-            miner: Miner::new(miner.clone(), counted.window_score),
+            miner: Miner::new(miner.clone(), census.window_score),
             hashrate: *hashrate,
         };
         Self { by: by.into(), items: rows.iter().take(limit).map(item).collect() }
@@ -36,12 +36,12 @@ impl MinerDetail {
         view: &LedgerView<'_>,
         address: &str,
         offline: OfflineAfter,
-        template: Option<&TemplateFacts>,
+        template: Option<&TemplateInfo>,
     ) -> Result<Option<Self>, StateError> {
         let Some(miner) = view.miner(address)? else {
             return Ok(None);
         };
-        let (terms, time_ms) = (view.terms(address)?, view.time_ms()?);
+        let (terms, time_ms) = (view.miner_settings(address)?, view.time_ms()?);
         let settings = view.settings()?;
         // The ledger limits the workers per miner, so this read is bounded.
         let workers = view.workers(address, None, usize::MAX)?;
@@ -93,7 +93,7 @@ impl MinerDetail {
 /// calculator uses the same values.
 fn next_block(
     view: &LedgerView<'_>,
-    template: Option<&TemplateFacts>,
+    template: Option<&TemplateInfo>,
 ) -> Result<Option<(u64, u128)>, StateError> {
     let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
     Ok(template.and_then(|template| {
@@ -105,8 +105,8 @@ fn next_block(
 /// Returns the expected blocks per day times the block reward after the fee.
 fn estimated_day_atomic(hashrate: u64, amount_atomic: u64, difficulty: u128, fee_bps: u32) -> u128 {
     const SECONDS_PER_DAY: u128 = 86_400;
-    let kept_bps = 10_000_u128.saturating_sub(fee_bps.into());
-    let day = u128::from(hashrate) * SECONDS_PER_DAY * kept_bps;
+    let net_bps = 10_000_u128.saturating_sub(fee_bps.into());
+    let day = u128::from(hashrate) * SECONDS_PER_DAY * net_bps;
     // At most 2^64 * 2^17 * 2^14 hashes times 2^51 units. An estimate that saturates is meaningless
     // anyway.
     let earned = day.saturating_mul(amount_atomic.into());
@@ -118,12 +118,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_days_estimate_is_the_expected_blocks_times_what_is_kept() {
+    fn daily_estimate_is_expected_blocks_times_net_reward() {
         // A block pays 1,000 units and takes 86,400 hashes, so 1 H/s finds one per day.
         assert_eq!(estimated_day_atomic(1, 1_000, 86_400, 0), 1_000);
         assert_eq!(estimated_day_atomic(3, 1_000, 86_400, 100), 2_970);
         assert_eq!(estimated_day_atomic(0, 1_000, 86_400, 0), 0);
-        let absurd = estimated_day_atomic(u64::MAX, u64::MAX, 1, 0);
-        assert!(absurd > 0, "{absurd}");
+        let saturated = estimated_day_atomic(u64::MAX, u64::MAX, 1, 0);
+        assert!(saturated > 0, "{saturated}");
     }
 }

@@ -6,7 +6,7 @@ use raftpool_ledger::settings::offered;
 use raftpool_ledger::view::LedgerView;
 
 use crate::dto::destination::PaymentDestination;
-use crate::dto::names::SchemeName;
+use crate::dto::enums::SchemeName;
 use crate::dto::owner::{OwnLabel, OwnToken, OwnerSettings};
 
 /// Maximum number of labels returned. A miner cannot have more worker records than this.
@@ -20,12 +20,12 @@ impl OwnerSettings {
         session_expires_at_ms: u64,
         destination: Option<PaymentDestination>,
     ) -> Result<Self, StateError> {
-        let (terms, gate) = (view.terms(miner)?, view.gate(miner)?);
+        let (terms, gate) = (view.miner_settings(miner)?, view.token_policy(miner)?);
         let settings = view.settings()?.unwrap_or_default();
         let own = terms.own_threshold_atomic;
         let has_scheme = terms.own_scheme != Scheme::Unspecified;
         let labels = view.worker_labels(miner, LABELS_MAX)?;
-        let beginning = view.beginning()?;
+        let beginning = view.last_restore()?;
         let token = |token| OwnToken::new(token, beginning.as_ref());
         Ok(Self {
             session_expires_at_ms,

@@ -21,7 +21,7 @@ const MILLI: u128 = 1000;
 const QUEUE_MAX: usize = 10_000;
 
 /// Numbers of recent blocks over which the effort is averaged.
-const STRETCHES: [usize; 2] = [10, 100];
+const EFFORT_WINDOWS: [usize; 2] = [10, 100];
 
 impl Pool {
     /// Reads the pool summary, using a previously counted payout queue.
@@ -116,7 +116,7 @@ impl PayoutQueue {
 
 impl Effort {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let items = STRETCHES.into_iter().map(|blocks_max| {
+        let items = EFFORT_WINDOWS.into_iter().map(|blocks_max| {
             let sum = view.recent_effort(blocks_max)?;
             Ok(RecentEffort::new(blocks_max, sum))
         });

@@ -13,7 +13,7 @@ pub(crate) fn payment_proof(found: At<Payout>) -> Result<At<PaymentProof>, Probl
     let (payout, index) = (&found.value, found.index);
     let missing = |reason: &str| {
         let detail = format!("payout {} has no transaction key: {reason}", payout.id);
-        Problem::new(problem::NOT_FOUND, detail).at(index)
+        Problem::new(problem::NOT_FOUND, detail).at_index(index)
     };
     let PayoutStatus::Confirmed { tx_hash, .. } = payout.status else {
         return Err(missing("it is not confirmed"));

@@ -4,8 +4,8 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{Block, JournalEntry, JournalLine, LedgerView};
 
 use crate::dto::PageBack;
+use crate::dto::enums::ENTRY_KINDS;
 use crate::dto::journal::{Statement, StatementLine};
-use crate::dto::names::ENTRY_KINDS;
 
 /// Returns a miner's newest lines below the log index `before`.
 ///

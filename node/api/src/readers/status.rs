@@ -5,11 +5,11 @@ use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 
 use crate::dto::admin::{AdminSettings, Approval, OpenPayout, Source, Status, Verified};
+use crate::dto::audit::ChangeByHand;
 use crate::dto::ban::{Ban, Bans, BroadBan, NodeBan};
-use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterNode;
 use crate::dto::payout::PayoutDetail;
-use crate::dto::rules::NonceInsight;
+use crate::dto::payout_rules::NonceInsight;
 use crate::dto::stray::{StrayBlock, StrayBlocks, StrayCounts};
 
 /// Number of recent audit entries in a status.
@@ -99,7 +99,7 @@ impl Bans {
         let broad = view.broad_bans(now_ms)?;
         Ok(Self {
             source,
-            in_force: view.bans_in_force(now_ms)? + broad.len() as u64,
+            in_force: view.active_ban_count(now_ms)? + broad.len() as u64,
             broad: broad.into_iter().map(BroadBan::from).collect(),
             bans: bans.into_iter().map(Ban::from).collect(),
             next_after_miner,
@@ -111,7 +111,7 @@ impl Bans {
 
 impl StrayCounts {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let view::StrayCounts { kept, unacknowledged } = view.stray_counts()?;
+        let view::StrayCounts { total: kept, unacknowledged } = view.stray_counts()?;
         Ok(Self { kept, unacknowledged })
     }
 }
@@ -120,7 +120,7 @@ impl StrayBlocks {
     pub(crate) fn read(
         view: &LedgerView<'_>,
         source: Source,
-        looked_up_to: Option<u64>,
+        scanned_topoheight: Option<u64>,
         stable_topoheight: Option<u64>,
     ) -> Result<Self, StateError> {
         let blocks = view.stray_blocks()?;
@@ -129,7 +129,7 @@ impl StrayBlocks {
             source,
             counts: StrayCounts::read(view)?,
             kept_max: STRAY_BLOCKS_MAX,
-            looked_up_to: looked_up_to.max(sampled),
+            looked_up_to: scanned_topoheight.max(sampled),
             stable_topoheight,
             blocks: blocks.into_iter().map(StrayBlock::from).collect(),
         })

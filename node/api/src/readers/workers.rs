@@ -5,7 +5,7 @@ use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::worker_state::{Presence, low_hashrate};
 
-use crate::dto::names::WorkerState;
+use crate::dto::enums::WorkerState;
 use crate::dto::worker::{Hashrates, OfflineAfter, WorkerBan, WorkerHealth, last_day};
 
 impl WorkerHealth {
@@ -47,14 +47,14 @@ fn describe(
     spans: &[view::Span],
     now_ms: u64,
 ) -> (WorkerState, String) {
-    let silent_ms = now_ms.saturating_sub(worker.last_share_ms);
+    let idle_ms = now_ms.saturating_sub(worker.last_share_ms);
     match presence {
         Presence::Banned(ban) => (WorkerState::Banned, format!("banned: {}", ban.reason)),
         Presence::Offline if worker.last_share_ms == 0 => {
             (WorkerState::Offline, "no accepted shares yet".to_owned())
         }
         Presence::Offline => {
-            let detail = format!("no shares for {}", duration(silent_ms - silent_ms % 60_000));
+            let detail = format!("no shares for {}", duration(idle_ms - idle_ms % 60_000));
             (WorkerState::Offline, detail)
         }
         Presence::Online => match low_hashrate(worker, spans, now_ms) {
@@ -63,7 +63,7 @@ fn describe(
                 (WorkerState::Low, detail)
             }
             None => {
-                let detail = format!("last share {} seconds ago", silent_ms / 1_000);
+                let detail = format!("last share {} seconds ago", idle_ms / 1_000);
                 (WorkerState::Ok, detail)
             }
         },
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_online_worker_is_low() {
+    fn only_online_worker_has_low_state() {
         let worker =
             view::Worker { hashrate: 499, last_share_ms: NOW_MS, ..view::Worker::default() };
         let described = |presence| describe(&worker, presence, &spans(12, 600_000), NOW_MS);
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn hashrates_count_only_the_time_they_are_about() {
+    fn hashrates_cover_only_their_own_period() {
         let hashrates = Hashrates::new(7, 12 * 600_000, &spans(12, 600_000), NOW_MS);
         assert_eq!((hashrates.ten_minutes, hashrates.hour), (7, 1_000));
         assert_eq!(hashrates.shares_of_hour, 60);

@@ -3,22 +3,22 @@
 use axum::extract::State;
 use raftpool_ledger::view::{self, BlockStatus};
 
-use super::asking::{Answer, unknown_block};
+use super::common::{ApiResult, unknown_block};
 use crate::app::App;
 use crate::dto::block::{Block, BlockShares, MinerShare};
-use crate::dto::names::BlockState;
+use crate::dto::enums::BlockState;
 use crate::dto::{Page, PageBack};
-use crate::parameters::places::{Named, OfBlock};
+use crate::parameters::path_params::{OfBlock, PathParams};
 use crate::parameters::shared::{BackInTime, ByName};
-use crate::parameters::{Address, Asked, takes};
+use crate::parameters::{Address, QueryParams, query_params};
 use crate::privacy::Selection;
 use crate::problem::Problem;
 use crate::reading::At;
 
 /// Maximum number of blocks that one filtered request scans.
-const LOOKED_AT_MAX: usize = 2_000;
+const SCAN_MAX: usize = 2_000;
 
-takes! {
+query_params! {
     /// A page of blocks.
     BlocksPage {
         /// Return only blocks with this status.
@@ -29,7 +29,7 @@ takes! {
     }
 }
 
-takes! {
+query_params! {
     /// A page of the miners' parts of a block.
     Shares {
         /// Block amount to assume for the calculation, in atomic units.
@@ -57,17 +57,17 @@ takes! {
 )]
 pub(crate) async fn blocks(
     State(app): State<App>,
-    asked: Asked<BlocksPage>,
-) -> Answer<PageBack<Block>> {
-    let BlocksPage { status, miner, page } = asked.by;
+    query: QueryParams<BlocksPage>,
+) -> ApiResult<PageBack<Block>> {
+    let BlocksPage { status, miner, page } = query.params;
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let is_wanted = |block: &view::Block| {
                 status.is_none_or(|status| BlockState::from(&block.status) == status)
                     && miner.as_ref().is_none_or(|miner| block.miner == **miner)
             };
             let read = |before, count| view.blocks(before, count);
-            PageBack::some(page.before, page.limit, LOOKED_AT_MAX, read, |block| {
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |block| {
                 is_wanted(&block).then(|| Block::read(view, block)).transpose()
             })
         })
@@ -84,12 +84,12 @@ pub(crate) async fn blocks(
 )]
 pub(crate) async fn block(
     State(app): State<App>,
-    Named(hash): Named<OfBlock>,
-    asked: Asked,
-) -> Answer<Block> {
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams,
+) -> ApiResult<Block> {
     let found = app
         .reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let block = view.block(&hash)?;
             block.map(|block| Block::read(view, block)).transpose()
         })
@@ -116,12 +116,13 @@ pub(crate) async fn block(
 )]
 pub(crate) async fn block_shares(
     State(app): State<App>,
-    Named(hash): Named<OfBlock>,
-    asked: Asked<Shares>,
-) -> Answer<BlockShares> {
-    let Shares { amount_atomic: given, miner, page: ByName { after, limit } } = asked.by;
-    let selection = Selection::Listed.or_named(miner.as_deref());
-    let found = app.reader.read(asked.min_index, move |view| {
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams<Shares>,
+) -> ApiResult<BlockShares> {
+    let Shares { amount_atomic: requested_amount, miner, page: ByName { after, limit } } =
+        query.params;
+    let selection = Selection::Listed.or_miner(miner.as_deref());
+    let found = app.reader.read(query.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
             return Ok(None);
         };
@@ -130,7 +131,7 @@ pub(crate) async fn block_shares(
             BlockStatus::Orphaned { .. } => Some(0),
             BlockStatus::Maturing => Some(block.expected_atomic).filter(|amount| *amount > 0),
         };
-        let Some(amount) = given.or(paid) else {
+        let Some(amount) = requested_amount.or(paid) else {
             return Ok(Some(None));
         };
         let mut shares = Vec::new();
@@ -147,7 +148,7 @@ pub(crate) async fn block_shares(
     let At { index, ledger_time_ms, value } = found.await?.or_not_found(|| unknown_block(&hash))?;
     let value = value.ok_or_else(|| {
         let detail = "required because the block is maturing and its reward is unknown";
-        Problem::parameter("amount_atomic", detail).at(index)
+        Problem::parameter("amount_atomic", detail).at_index(index)
     })?;
     Ok(At { index, ledger_time_ms, value })
 }

@@ -5,11 +5,11 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::branding::image_type;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::branding::{Branding, ServiceTerms};
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfLogo};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfLogo, PathParams};
 use crate::problem::Problem;
 use crate::reading::{At, entity_tag};
 
@@ -20,8 +20,8 @@ use crate::reading::{At, entity_tag};
     tag = "pool",
     responses((status = 200, description = "Data as of the returned log index", body = At<Branding>))
 )]
-pub(crate) async fn branding(State(app): State<App>, asked: Asked) -> Answer<Branding> {
-    let stored = app.reader.read(asked.min_index, |view| view.branding());
+pub(crate) async fn branding(State(app): State<App>, query: QueryParams) -> ApiResult<Branding> {
+    let stored = app.reader.read(query.min_index, |view| view.branding());
     let configured_name = app.about.pool_name.as_deref();
     Ok(stored.await?.map(|it| Branding::new(it, app.coin_id, configured_name)))
 }
@@ -37,8 +37,11 @@ pub(crate) async fn branding(State(app): State<App>, asked: Asked) -> Answer<Bra
         body = At<ServiceTerms>
     ))
 )]
-pub(crate) async fn service_terms(State(app): State<App>, asked: Asked) -> Answer<ServiceTerms> {
-    let read = app.reader.read(asked.min_index, |view| view.branding_terms());
+pub(crate) async fn service_terms(
+    State(app): State<App>,
+    query: QueryParams,
+) -> ApiResult<ServiceTerms> {
+    let read = app.reader.read(query.min_index, |view| view.branding_terms());
     Ok(read.await?.map(|lines| ServiceTerms { lines }))
 }
 
@@ -59,10 +62,10 @@ pub(crate) async fn service_terms(State(app): State<App>, asked: Asked) -> Answe
 )]
 pub(crate) async fn logo(
     State(app): State<App>,
-    Named(hash): Named<OfLogo>,
-    asked: Asked,
+    PathParams(hash): PathParams<OfLogo>,
+    query: QueryParams,
 ) -> Result<Response, Problem> {
-    let found = app.reader.read(asked.min_index, move |view| {
+    let found = app.reader.read(query.min_index, move |view| {
         if view.branding()?.logo_hash != hash {
             return Ok(None);
         }

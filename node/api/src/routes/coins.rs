@@ -2,10 +2,10 @@
 
 use axum::extract::State;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::coin::CoinList;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::reading::At;
 
 /// List the pool's coins.
@@ -22,6 +22,6 @@ use crate::reading::At;
         body = At<CoinList>
     ))
 )]
-pub(crate) async fn coins(State(app): State<App>, asked: Asked) -> Answer<CoinList> {
-    app.coins.list(&app.reader, asked.min_index).await
+pub(crate) async fn coins(State(app): State<App>, query: QueryParams) -> ApiResult<CoinList> {
+    app.coins.list(&app.reader, query.min_index).await
 }

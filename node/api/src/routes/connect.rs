@@ -5,7 +5,7 @@ use axum::extract::State;
 
 use crate::app::App;
 use crate::dto::connect::Connect;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::problem::Problem;
 
 /// Get the mining endpoints and API URL of every node, and external links.
@@ -17,7 +17,10 @@ use crate::problem::Problem;
     tag = "pool",
     responses((status = 200, description = "Live data", body = Connect))
 )]
-pub(crate) async fn connect(State(app): State<App>, _: Asked) -> Result<Json<Connect>, Problem> {
+pub(crate) async fn connect(
+    State(app): State<App>,
+    _: QueryParams,
+) -> Result<Json<Connect>, Problem> {
     let mut connect = Connect::new(&app.about, app.control.status().await);
     let name = app.branding_if_readable().await.map(|it| it.name);
     connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);

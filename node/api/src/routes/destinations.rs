@@ -14,10 +14,10 @@ use crate::accounts::key_missing;
 use crate::app::App;
 use crate::dto::account::SignedText;
 use crate::dto::owner::OwnerChallenge;
-use crate::owners::{self, Aim, owner_of};
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner};
-use crate::private::{Given, done, not_kept, of_body};
+use crate::owners::{self, ChallengePurpose, owner_of};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, PathParams};
+use crate::private::{JsonBody, no_content, parse_body, uncached};
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -46,15 +46,15 @@ pub(super) fn resources() -> OpenApiRouter<App> {
 )]
 async fn destination_challenge(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let miner = owner_of(&app, address, &request).await?.miner;
-    let (_, provider, account) = stored(&app, &miner).await?;
-    let aim = Aim::Destination(provider, &account);
-    let challenge = owners::text_to_sign(&app, &miner, aim, &request.headers);
-    Ok(not_kept(challenge.await?))
+    let (_, provider, account) = stored_destination(&app, &miner).await?;
+    let purpose = ChallengePurpose::Destination(provider, &account);
+    let challenge = owners::create_challenge(&app, &miner, purpose, &request.headers);
+    Ok(uncached(challenge.await?))
 }
 
 /// Confirm the address's payment destination with the wallet's signature.
@@ -72,18 +72,18 @@ async fn destination_challenge(
 )]
 async fn sign_destination(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
-    body: Given<SignedText>,
+    body: JsonBody<SignedText>,
 ) -> Result<Response, Problem> {
     let miner = owner_of(&app, address, &request).await?.miner;
-    let given = of_body(body)?;
-    let (id, provider, account) = stored(&app, &miner).await?;
-    let aim = Aim::Destination(provider, &account);
-    let signed = owners::check_signed(&app, &miner, aim, &given.text, &given.signature).await?;
+    let proof = parse_body(body)?;
+    let (id, provider, account) = stored_destination(&app, &miner).await?;
+    let purpose = ChallengePurpose::Destination(provider, &account);
+    let signed = owners::check_signed(&app, &miner, purpose, &proof.text, &proof.signature).await?;
     let index = owners::sign_destination(&app, &miner, id, signed).await?;
-    Ok(done(index))
+    Ok(no_content(index))
 }
 
 /// Remove the address's payment destination.
@@ -99,23 +99,23 @@ async fn sign_destination(
 )]
 async fn remove_destination(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
     let change = ChangeByOwner { removes_destination: true, ..ChangeByOwner::default() };
-    Ok(done(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners::change(&app, &session, change).await?))
 }
 
 /// Returns the ID, provider and decrypted account of the address's destination.
-async fn stored(app: &App, miner: &str) -> Result<(u64, Provider, String), Problem> {
+async fn stored_destination(app: &App, miner: &str) -> Result<(u64, Provider, String), Problem> {
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| view.destination(&wanted));
     let missing = || format!("{miner} has no payment destination");
     let (user, destination) = found.await?.or_not_found(missing)?.value;
-    let desk = app.desk.as_ref();
-    let account = desk.and_then(|it| it.accounts.open_destination(user, &destination));
+    let service = app.account_service.as_ref();
+    let account = service.and_then(|it| it.accounts.open_destination(user, &destination));
     let account = account.ok_or_else(key_missing)?;
     Ok((destination.id, destination.provider(), account))
 }

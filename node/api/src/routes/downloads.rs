@@ -18,12 +18,12 @@ use super::miners::rewards_of;
 use crate::app::App;
 use crate::dto::payout::MinerPayout;
 use crate::export::{ExportCoin, miners_accounts};
-use crate::parameters::places::{Named, OfMiner};
-use crate::parameters::{Asked, Year, takes};
+use crate::parameters::path_params::{OfMiner, PathParams};
+use crate::parameters::{QueryParams, Year, query_params};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::readers::statement_page;
 use crate::reading::At;
-use crate::spreadsheet::TableWriter;
+use crate::spreadsheet::CsvWriter;
 
 /// Maximum number of rows in a file.
 const ROWS_MAX: usize = 10_000;
@@ -46,17 +46,17 @@ const ROWS_MAX: usize = 10_000;
 )]
 pub(crate) async fn rewards_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
 ) -> Result<Response, Problem> {
-    let kept = Arc::clone(&app.weights);
+    let weights = Arc::clone(&app.weights);
     let found = app
         .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            rewards_of(view, &kept, address, None, ROWS_MAX, ROWS_MAX)
+        .read_miner(query.min_index, address, move |view, address| {
+            rewards_of(view, &weights, address, None, ROWS_MAX, ROWS_MAX)
         })
         .await?;
-    let head = [
+    let columns = [
         "block_number",
         "block_hash",
         "height",
@@ -69,7 +69,7 @@ pub(crate) async fn rewards_csv(
         "is_expected",
     ];
     let rows = found.value.into_items();
-    table(&app, "rewards", found.index, &head, &rows)
+    csv_response(&app, "rewards", found.index, &columns, &rows)
 }
 
 /// Download a miner's latest 10,000 payouts as CSV.
@@ -89,16 +89,16 @@ pub(crate) async fn rewards_csv(
 )]
 pub(crate) async fn payouts_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
 ) -> Result<Response, Problem> {
-    let found = app.downloads.about_miner(asked.min_index, address, |view, address| {
+    let found = app.downloads.read_miner(query.min_index, address, |view, address| {
         let payouts = view.miner_payouts(address, None, ROWS_MAX)?;
-        let row = |payout| Line::from(MinerPayout::new(payout, address));
+        let row = |payout| PayoutRow::from(MinerPayout::new(payout, address));
         Ok(payouts.iter().map(row).collect::<Vec<_>>())
     });
     let At { index, value, .. } = found.await?;
-    let head = [
+    let columns = [
         "payout_id",
         "status",
         "reserved_at_ms",
@@ -108,10 +108,10 @@ pub(crate) async fn payouts_csv(
         "debit_atomic",
         "transfer_atomic",
     ];
-    table(&app, "payouts", index, &head, &value)
+    csv_response(&app, "payouts", index, &columns, &value)
 }
 
-takes! {
+query_params! {
     /// Where a statement ends.
     Older {
         /// Return only rows below this log index.
@@ -137,10 +137,10 @@ takes! {
 )]
 pub(crate) async fn statement_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<Older>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
-    let Older { before } = asked.by;
+    let Older { before } = query.params;
     let row = |(entry, line): (JournalEntry, JournalLine)| {
         (
             (entry.index, entry_kind_name(entry.kind), entry.time_ms),
@@ -149,18 +149,18 @@ pub(crate) async fn statement_csv(
             MINERS_ACCOUNTS.map(|account| line.amounts.get(&account).copied()),
         )
     };
-    let found = app.downloads.about_miner(asked.min_index, address, move |view, address| {
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
         let lines = statement_page(view, address, before, ROWS_MAX)?.items;
         Ok(lines.into_iter().map(row).collect::<Vec<_>>())
     });
     let At { index, value, .. } = found.await?;
-    let mut head = vec!["index", "kind", "time_ms"];
-    head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
-    head.extend(miners_accounts());
-    table(&app, "statement", index, &head, &value)
+    let mut columns = vec!["index", "kind", "time_ms"];
+    columns.extend(["block_number", "payout_id", "day", "fee_atomic"]);
+    columns.extend(miners_accounts());
+    csv_response(&app, "statement", index, &columns, &value)
 }
 
-takes! {
+query_params! {
     /// The period of a yearly statement.
     OfYear {
         /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
@@ -186,10 +186,10 @@ takes! {
 )]
 pub(crate) async fn yearly_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<OfYear>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<OfYear>,
 ) -> Result<Response, Problem> {
-    let year = asked.by.year.map(|Year(year)| year);
+    let year = query.params.year.map(|Year(year)| year);
     let row = |((day, kind), total): ((u64, EntryKind), DayTotal)| {
         let date = date_of(day).map(|date| date.to_string());
         (
@@ -198,7 +198,7 @@ pub(crate) async fn yearly_csv(
             MINERS_ACCOUNTS.map(|account| total.amounts.get(&account).copied()),
         )
     };
-    let found = app.downloads.about_miner(asked.min_index, address, move |view, address| {
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
         let today = date_of(day_of(view.time_ms()?));
         let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
         let year = year.unwrap_or(current);
@@ -207,15 +207,15 @@ pub(crate) async fn yearly_csv(
         Ok(days.into_iter().map(row).collect::<Vec<_>>())
     });
     let At { index, value, .. } = found.await?;
-    let mut head = vec!["date", "kind", "entries", "fee_atomic"];
-    head.extend(miners_accounts());
-    table(&app, "yearly", index, &head, &value)
+    let mut columns = vec!["date", "kind", "entries", "fee_atomic"];
+    columns.extend(miners_accounts());
+    csv_response(&app, "yearly", index, &columns, &value)
 }
 
 #[derive(serde::Serialize)]
-struct Line {
+struct PayoutRow {
     payout_id: u64,
-    status: crate::dto::names::PayoutStageName,
+    status: crate::dto::enums::PayoutStageName,
     reserved_at_ms: u64,
     confirmed_at_ms: Option<u64>,
     tx_hash: Option<crate::dto::Hash>,
@@ -224,7 +224,7 @@ struct Line {
     transfer_atomic: crate::dto::Decimal,
 }
 
-impl From<MinerPayout> for Line {
+impl From<MinerPayout> for PayoutRow {
     fn from(own: MinerPayout) -> Self {
         Self {
             payout_id: own.payout.id,
@@ -241,14 +241,14 @@ impl From<MinerPayout> for Line {
 
 /// Builds the CSV response. For coins other than the default, the file name and the last three
 /// columns identify the coin.
-fn table(
+fn csv_response(
     app: &App,
     name: &'static str,
     index: u64,
-    head: &[&str],
+    columns: &[&str],
     rows: &[impl serde::Serialize],
 ) -> Result<Response, Problem> {
-    let (name, coin_head, coin_cells) = match ExportCoin::of(app.coin()?) {
+    let (name, coin_columns, coin_cells) = match ExportCoin::of(app.coin()?) {
         Some(coin) => (
             format!("{}-{name}", coin.name),
             vec!["coin", "symbol", "decimals"],
@@ -257,10 +257,10 @@ fn table(
         None => (name.to_owned(), Vec::new(), Vec::new()),
     };
     let mut text = Vec::new();
-    let mut writer = TableWriter::new(&mut text);
+    let mut writer = CsvWriter::new(&mut text);
     // Write the header even if there are no rows.
     let written = writer
-        .write_record(head.iter().copied().chain(coin_head))
+        .write_record(columns.iter().copied().chain(coin_columns))
         .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(&(row, &coin_cells))));
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);

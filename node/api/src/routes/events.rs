@@ -9,17 +9,17 @@ use axum::response::{IntoResponse, Response};
 
 use crate::app::App;
 use crate::events::{Topics, open};
-use crate::parameters::{Asked, takes};
+use crate::input::shorten;
+use crate::parameters::{QueryParams, query_params};
 use crate::problem::Problem;
-use crate::server::serving::LongAnswer;
-use crate::typed::shorten;
+use crate::server::serving::StreamingFlag;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Tells a reverse proxy not to buffer events.
 const NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
-takes! {
+query_params! {
     /// What a stream of events is about, and where it goes on.
     Stream {
         /// Comma-separated list of one or more of `pool`, `blocks`, `payouts`, `nodes` and
@@ -61,23 +61,23 @@ takes! {
 )]
 pub(crate) async fn events(
     State(app): State<App>,
-    asked: Asked<Stream>,
+    query: QueryParams<Stream>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let topics = asked.by.topics.unwrap_or_default();
+    let topics = query.params.topics.unwrap_or_default();
     let last_id = match request.headers().get(LAST_EVENT_ID) {
-        Some(value) => Some(index_of(value)?),
-        None => asked.by.last_event_id,
+        Some(value) => Some(parse_event_id(value)?),
+        None => query.params.last_event_id,
     };
-    if let Some(min_index) = asked.min_index {
+    if let Some(min_index) = query.min_index {
         app.reader.wait_for(min_index).await?;
     }
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     let ip = peer.map_or(IpAddr::V4(Ipv4Addr::LOCALHOST), |peer| peer.0.ip());
     let node_id = app.cluster.leadership().node_id;
     let stream = open(&app.hub, node_id, app.clock.now_ms(), ip, topics, last_id).await?;
-    if let Some(answer) = request.extensions().get::<LongAnswer>() {
-        answer.begin();
+    if let Some(streaming) = request.extensions().get::<StreamingFlag>() {
+        streaming.set();
     }
     let mut response = Sse::new(stream).into_response();
     let headers = response.headers_mut();
@@ -87,12 +87,12 @@ pub(crate) async fn events(
     Ok(response)
 }
 
-fn index_of(value: &HeaderValue) -> Result<u64, Problem> {
+fn parse_event_id(value: &HeaderValue) -> Result<u64, Problem> {
     let text = value.to_str().unwrap_or_default();
     let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| is_number).ok_or_else(|| {
-        let given = shorten(text);
-        let detail = format!("invalid Last-Event-ID header \"{given}\": expected a whole number");
+        let input = shorten(text);
+        let detail = format!("invalid Last-Event-ID header \"{input}\": expected a whole number");
         Problem::parameter("last_event_id", detail)
     })
 }

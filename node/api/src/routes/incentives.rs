@@ -5,7 +5,7 @@ use raftpool_ledger::incentives::{Bonus, BonusPart, Credit, LOGIN_REFERRALS_VERS
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::incentive::{
     BonusProof, BonusShare, DayCredit, MinerBonus, MinerIncentives, PastBonus, PoolIncentives,
@@ -13,16 +13,16 @@ use crate::dto::incentive::{
 };
 use crate::dto::page::Numbered;
 use crate::dto::{Page, PageBack};
-use crate::parameters::places::{Named, OfBonus, OfMiner, OfReferralCode};
+use crate::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
 use crate::parameters::shared::BackInTime;
-use crate::parameters::{Asked, Rows, takes};
-use crate::readers::Today;
+use crate::parameters::{QueryParams, Rows, query_params};
+use crate::readers::IncentivesReader;
 use crate::reading::At;
 
 /// Maximum number of bonuses that one request scans for a miner.
-const BONUSES_LOOKED_AT_MAX: usize = 1_000;
+const BONUS_SCAN_MAX: usize = 1_000;
 
-takes! {
+query_params! {
     /// A page of the parts of a bonus.
     BonusParts {
         /// Pagination cursor: the `next_after` value of the previous page.
@@ -54,9 +54,9 @@ pub(super) fn resources() -> OpenApiRouter<App> {
         body = At<PoolIncentives>
     ))
 )]
-async fn incentives(State(app): State<App>, asked: Asked) -> Answer<PoolIncentives> {
+async fn incentives(State(app): State<App>, query: QueryParams) -> ApiResult<PoolIncentives> {
     let now_ms = app.clock.now_ms();
-    app.reader.read(asked.min_index, move |view| Today::read(view, now_ms)?.pool()).await
+    app.reader.read(query.min_index, move |view| IncentivesReader::read(view, now_ms)?.pool()).await
 }
 
 /// Check a referral code.
@@ -75,11 +75,11 @@ async fn incentives(State(app): State<App>, asked: Asked) -> Answer<PoolIncentiv
 )]
 async fn referral_code_status(
     State(app): State<App>,
-    Named(code): Named<OfReferralCode>,
-    asked: Asked,
-) -> Answer<ReferralCodeStatus> {
+    PathParams(code): PathParams<OfReferralCode>,
+    query: QueryParams,
+) -> ApiResult<ReferralCodeStatus> {
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let is_valid = view.is_referral_code_valid(&code)?;
             let is_upgraded = view.finalized_version()?.version >= LOGIN_REFERRALS_VERSION;
             Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid && is_upgraded })
@@ -99,10 +99,13 @@ async fn referral_code_status(
         body = At<PageBack<PastBonus>>
     ))
 )]
-async fn bonuses(State(app): State<App>, asked: Asked<BackInTime>) -> Answer<PageBack<PastBonus>> {
-    let BackInTime { before, limit } = asked.by;
+async fn bonuses(
+    State(app): State<App>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<PastBonus>> {
+    let BackInTime { before, limit } = query.params;
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let rows = view.bonuses(before, limit + 1)?;
             Ok(PageBack::new(rows, limit, Bonus::number, PastBonus::from))
         })
@@ -126,11 +129,11 @@ async fn bonuses(State(app): State<App>, asked: Asked<BackInTime>) -> Answer<Pag
 )]
 async fn bonus(
     State(app): State<App>,
-    Named(day): Named<OfBonus>,
-    asked: Asked<BonusParts>,
-) -> Answer<BonusProof> {
-    let BonusParts { after, limit } = asked.by;
-    let found = app.reader.read(asked.min_index, move |view| {
+    PathParams(day): PathParams<OfBonus>,
+    query: QueryParams<BonusParts>,
+) -> ApiResult<BonusProof> {
+    let BonusParts { after, limit } = query.params;
+    let found = app.reader.read(query.min_index, move |view| {
         let Some(bonus) = view.bonus(day)? else {
             return Ok(None);
         };
@@ -145,7 +148,7 @@ async fn bonus(
         };
         Ok(Some(BonusProof {
             bonus: bonus.into(),
-            parts: Page::some(view.bonus_parts(day, after, limit + 1)?, limit, number, row)?,
+            parts: Page::filtered(view.bonus_parts(day, after, limit + 1)?, limit, number, row)?,
         }))
     });
     let unknown = || format!("no bonus period ends on day {day}; see /api/v1/bonuses");
@@ -166,13 +169,13 @@ async fn bonus(
 )]
 async fn miner_incentives(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
-) -> Answer<MinerIncentives> {
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerIncentives> {
     let now_ms = app.clock.now_ms();
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
-            Today::read(view, now_ms)?.miner(address)
+        .read_miner(query.min_index, address, move |view, address| {
+            IncentivesReader::read(view, now_ms)?.miner(address)
         })
         .await
 }
@@ -191,12 +194,12 @@ async fn miner_incentives(
 )]
 async fn miner_credits(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
-) -> Answer<PageBack<DayCredit>> {
-    let BackInTime { before, limit } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<DayCredit>> {
+    let BackInTime { before, limit } = query.params;
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             let credits = view.credits(address, before, limit + 1)?;
             let day = |credit: &Credit| credit.day;
             Ok(PageBack::new(credits, limit, day, DayCredit::public))
@@ -220,14 +223,14 @@ async fn miner_credits(
 )]
 async fn miner_bonuses(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
-) -> Answer<PageBack<MinerBonus>> {
-    let BackInTime { before, limit } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerBonus>> {
+    let BackInTime { before, limit } = query.params;
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             let read = |before, count| view.bonuses(before, count);
-            PageBack::some(before, limit, BONUSES_LOOKED_AT_MAX, read, |bonus| {
+            PageBack::filtered(before, limit, BONUS_SCAN_MAX, read, |bonus| {
                 let part = view.bonus_part(bonus.period.last_day, address)?;
                 Ok(part.map(|part| MinerBonus {
                     bonus: bonus.into(),

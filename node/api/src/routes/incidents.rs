@@ -3,20 +3,20 @@
 use axum::extract::State;
 use raftpool_ledger::view::Change;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::PageBack;
+use crate::dto::enums::IncidentKind;
 use crate::dto::incident::{ChangedSetting, Incident};
-use crate::dto::names::IncidentKind;
 use crate::parameters::shared::BackInTime;
-use crate::parameters::{Asked, takes};
+use crate::parameters::{QueryParams, query_params};
 use crate::privacy::redact;
 use crate::reading::At;
 
 /// Maximum number of audit entries that one request scans for incidents.
-const LOOKED_AT_MAX: usize = 1_000;
+const SCAN_MAX: usize = 1_000;
 
-takes! {
+query_params! {
     /// A page of incidents.
     IncidentsPage {
         /// Return only incidents of this type.
@@ -45,13 +45,13 @@ takes! {
 )]
 pub(crate) async fn incidents(
     State(app): State<App>,
-    asked: Asked<IncidentsPage>,
-) -> Answer<PageBack<Incident>> {
-    let IncidentsPage { what, page } = asked.by;
+    query: QueryParams<IncidentsPage>,
+) -> ApiResult<PageBack<Incident>> {
+    let IncidentsPage { what, page } = query.params;
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let read = |before, count| view.audits(before, count);
-            PageBack::some(page.before, page.limit, LOOKED_AT_MAX, read, |audit| {
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |audit| {
                 let is_wanted = |of: &Incident| what.is_none_or(|what| of.what == what);
                 let after = match &audit.change {
                     Change::Settings(after) => Some(after.as_ref().clone()),
@@ -59,7 +59,7 @@ pub(crate) async fn incidents(
                 };
                 let mut incident = Incident::of(audit).filter(is_wanted);
                 if let (Some(incident), Some(after)) = (&mut incident, after)
-                    && let Some(before) = view.settings_before(incident.index, LOOKED_AT_MAX)?
+                    && let Some(before) = view.settings_before(incident.index, SCAN_MAX)?
                 {
                     incident.settings = ChangedSetting::between(before, after);
                 }

@@ -6,30 +6,30 @@ use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
-use super::asking::{Answer, unknown_miner, unknown_worker};
+use super::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::app::App;
+use crate::dto::enums::Ranking;
 use crate::dto::miner::{Miner, MinerDetail, MinerEarnings, TopMiners};
-use crate::dto::names::Ranking;
 use crate::dto::payout::MinerPayout;
-use crate::dto::refusal::Refusals;
+use crate::dto::rejection::Refusals;
 use crate::dto::reward::Reward;
 use crate::dto::sale::MinerSale;
 use crate::dto::worker::{WorkerDetail, WorkerHealth};
 use crate::dto::{Page, PageBack};
-use crate::json::Plain;
-use crate::parameters::places::{Named, OfMiner, OfWorker};
+use crate::json::SanitizedJson;
+use crate::parameters::path_params::{OfMiner, OfWorker, PathParams};
 use crate::parameters::shared::{BackInTime, ByName};
-use crate::parameters::{Asked, Rows, takes};
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::privacy::{listed, redact_payout};
 use crate::problem::{INDEX_NOT_REACHED, Problem};
-use crate::readers::Whose;
+use crate::readers::RewardContext;
 use crate::reading::At;
-use crate::weights::WeightsKept;
+use crate::weights::WeightsCache;
 
 /// Maximum number of sessions in a response.
 const SESSIONS_MAX: usize = 100;
 
-takes! {
+query_params! {
     /// The first miners of an order.
     First {
         /// Ranking criterion; defaults to `hashrate`.
@@ -54,13 +54,16 @@ takes! {
         body = At<Page<Miner>>
     ))
 )]
-pub(crate) async fn miners(State(app): State<App>, asked: Asked<ByName>) -> Answer<Page<Miner>> {
-    let ByName { after, limit } = asked.by;
+pub(crate) async fn miners(
+    State(app): State<App>,
+    query: QueryParams<ByName>,
+) -> ApiResult<Page<Miner>> {
+    let ByName { after, limit } = query.params;
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let window_score = view.totals()?.window_score;
             let after = after.as_deref().map(str::to_owned);
-            let (shown, cut_after) = shown_miners(view, after, limit + 1)?;
+            let (shown, cut_after) = listed_miners(view, after, limit + 1)?;
             let address = |miner: &view::Miner| miner.address.clone();
             let mut page = Page::new(shown, limit, address, |row| Miner::new(row, window_score));
             page.next_after = page.next_after.or(cut_after);
@@ -72,14 +75,14 @@ pub(crate) async fn miners(State(app): State<App>, asked: Asked<ByName>) -> Answ
 /// Returns about `wanted` miners that are not hidden, and a cursor if the scan limit was reached.
 ///
 /// The cursor is an address, so the scan stops only after a listed miner, never on a hidden one.
-fn shown_miners(
+fn listed_miners(
     view: &LedgerView<'_>,
     mut after: Option<String>,
     wanted: usize,
 ) -> Result<(Vec<view::Miner>, Option<String>), StateError> {
-    const LOOKED_AT_MAX: usize = 10_000;
+    const SCAN_MAX: usize = 10_000;
     let (mut shown, mut scanned) = (Vec::new(), 0);
-    while scanned < LOOKED_AT_MAX || shown.is_empty() {
+    while scanned < SCAN_MAX || shown.is_empty() {
         let found = view.miners(after.as_deref(), wanted)?;
         scanned += found.len();
         let is_last = found.len() < wanted;
@@ -107,12 +110,12 @@ fn shown_miners(
 )]
 pub(crate) async fn miner(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
-) -> Answer<MinerDetail> {
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerDetail> {
     let (wanted, offline) = (address.clone(), app.offline_after());
     let template = app.live.node().template;
-    let found = app.reader.read(asked.min_index, move |view| {
+    let found = app.reader.read(query.min_index, move |view| {
         MinerDetail::read(view, &wanted, offline, template.as_ref())
     });
     found.await?.or_not_found(|| unknown_miner(&address))
@@ -132,13 +135,13 @@ pub(crate) async fn miner(
 )]
 pub(crate) async fn workers(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<ByName>,
-) -> Answer<Page<WorkerHealth>> {
-    let ByName { after, limit } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<ByName>,
+) -> ApiResult<Page<WorkerHealth>> {
+    let ByName { after, limit } = query.params;
     let (now_ms, offline) = (app.clock.now_ms(), app.offline_after());
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             let workers = view.workers(address, after.as_deref(), limit + 1)?;
             let rows = workers
                 .into_iter()
@@ -166,12 +169,12 @@ pub(crate) async fn workers(
 )]
 pub(crate) async fn worker(
     State(app): State<App>,
-    Named((address, name)): Named<OfWorker>,
-    asked: Asked,
-) -> Answer<WorkerDetail> {
+    PathParams((address, name)): PathParams<OfWorker>,
+    query: QueryParams,
+) -> ApiResult<WorkerDetail> {
     let (wanted, wanted_name) = (address.clone(), name.clone());
     let (now_ms, offline) = (app.clock.now_ms(), app.offline_after());
-    let found = app.reader.read(asked.min_index, move |view| {
+    let found = app.reader.read(query.min_index, move |view| {
         let worker = view.worker(&wanted, &wanted_name)?;
         let health =
             worker.map(|worker| WorkerHealth::read(view, &wanted, worker, now_ms, offline));
@@ -207,36 +210,36 @@ pub(crate) async fn worker(
 )]
 pub(crate) async fn rewards(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
-) -> Answer<PageBack<Reward>> {
-    let BackInTime { before, limit } = asked.by;
-    let kept = Arc::clone(&app.weights);
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<Reward>> {
+    let BackInTime { before, limit } = query.params;
+    let weights = Arc::clone(&app.weights);
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
-            let looked_at_max = REWARDS_LOOKED_AT_MAX;
-            rewards_of(view, &kept, address, before, limit, looked_at_max)
+        .read_miner(query.min_index, address, move |view, address| {
+            let scan_max = REWARDS_SCAN_MAX;
+            rewards_of(view, &weights, address, before, limit, scan_max)
         })
         .await
 }
 
 /// Maximum number of blocks that one request scans for a miner's rewards.
-const REWARDS_LOOKED_AT_MAX: usize = 1_000;
+const REWARDS_SCAN_MAX: usize = 1_000;
 
 /// Returns a miner's rewards from blocks numbered below `before`.
 pub(crate) fn rewards_of(
     view: &LedgerView<'_>,
-    kept: &WeightsKept,
+    weights: &WeightsCache,
     address: &str,
     before: Option<u64>,
     limit: usize,
-    looked_at_max: usize,
+    scan_max: usize,
 ) -> Result<PageBack<Reward>, StateError> {
-    let Some(whose) = Whose::find(view, address, kept)? else {
+    let Some(context) = RewardContext::find(view, address, weights)? else {
         return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
     };
     let read = |before, count| view.blocks(before, count);
-    PageBack::some(before, limit, looked_at_max, read, |block| Reward::read(view, &block, &whose))
+    PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
 }
 
 /// List the top miners.
@@ -253,24 +256,27 @@ pub(crate) fn rewards_of(
         body = At<TopMiners>
     ))
 )]
-pub(crate) async fn top_miners(State(app): State<App>, asked: Asked<First>) -> Answer<TopMiners> {
-    let First { by, limit } = asked.by;
-    let counted = app.census.take(&app.reader, app.offline_after()).await?;
-    let is_old = asked.min_index.is_some_and(|min_index| counted.index < min_index);
-    if is_old {
+pub(crate) async fn top_miners(
+    State(app): State<App>,
+    query: QueryParams<First>,
+) -> ApiResult<TopMiners> {
+    let First { by, limit } = query.params;
+    let census = app.miner_stats.get(&app.reader, app.offline_after()).await?;
+    let is_stale = query.min_index.is_some_and(|min_index| census.index < min_index);
+    if is_stale {
         let detail = format!(
             "min_index is above {}, the index of the ranking, which is updated every ten seconds",
-            counted.index
+            census.index
         );
-        return Err(Problem::new(INDEX_NOT_REACHED, detail).at(counted.index));
+        return Err(Problem::new(INDEX_NOT_REACHED, detail).at_index(census.index));
     }
-    let mut top = TopMiners::new(&counted.value, by.unwrap_or(Ranking::Hashrate), limit);
+    let mut top = TopMiners::new(&census.value, by.unwrap_or(Ranking::Hashrate), limit);
     // The ranking is cached, so a miner may have become hidden since.
     let top = app.reader.read(None, move |view| {
         top.items = listed(view, top.items, |it| it.miner.address.as_str())?;
         Ok(top)
     });
-    Ok(At { index: counted.index, ledger_time_ms: counted.ledger_time_ms, value: top.await?.value })
+    Ok(At { index: census.index, ledger_time_ms: census.ledger_time_ms, value: top.await?.value })
 }
 
 /// List the responding node's rejections of a miner's workers that are not in the ledger.
@@ -286,12 +292,12 @@ pub(crate) async fn top_miners(State(app): State<App>, asked: Asked<First>) -> A
 )]
 pub(crate) async fn refusals(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
-) -> Result<Plain<Refusals>, Problem> {
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+) -> Result<SanitizedJson<Refusals>, Problem> {
     let node_id = app.cluster.leadership().node_id;
-    let workers = app.live.refused_workers(&address);
-    Ok(Plain(Refusals::new(node_id, workers)))
+    let workers = app.live.rejected_workers(&address);
+    Ok(SanitizedJson(Refusals::new(node_id, workers)))
 }
 
 /// List a miner's payouts, newest first.
@@ -308,12 +314,12 @@ pub(crate) async fn refusals(
 )]
 pub(crate) async fn miner_payouts(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
-) -> Answer<PageBack<MinerPayout>> {
-    let BackInTime { before, limit } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerPayout>> {
+    let BackInTime { before, limit } = query.params;
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             let payouts = view.miner_payouts(address, before, limit + 1)?.into_iter();
             let payouts = payouts.map(|payout| redact_payout(view, payout));
             let payouts = payouts.collect::<Result<Vec<_>, _>>()?;
@@ -339,12 +345,12 @@ pub(crate) async fn miner_payouts(
 )]
 pub(crate) async fn miner_sales(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<BackInTime>,
-) -> Answer<PageBack<MinerSale>> {
-    let BackInTime { before, limit } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerSale>> {
+    let BackInTime { before, limit } = query.params;
     app.reader
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             let sales = view.miner_sales(address, before, limit + 1)?;
             Ok(PageBack::new(sales, limit, |sale| sale.id, MinerSale::from))
         })
@@ -365,12 +371,12 @@ pub(crate) async fn miner_sales(
 )]
 pub(crate) async fn miner_earnings(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
-) -> Answer<MinerEarnings> {
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerEarnings> {
     let now_ms = app.clock.now_ms();
     app.earnings
-        .about_miner(asked.min_index, address, move |view, address| {
+        .read_miner(query.min_index, address, move |view, address| {
             MinerEarnings::read(view, address, now_ms)
         })
         .await

@@ -4,7 +4,7 @@ use axum::extract::State;
 
 use crate::app::App;
 use crate::dto::network::{Network, NetworkFees};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::problem::Problem;
 use crate::reading::At;
 
@@ -18,16 +18,19 @@ use crate::reading::At;
     tag = "network",
     responses((status = 200, description = "Data as of the returned log index", body = At<Network>))
 )]
-pub(crate) async fn network(State(app): State<App>, asked: Asked) -> Result<At<Network>, Problem> {
-    let read = app.reader.read(asked.min_index, |view| {
+pub(crate) async fn network(
+    State(app): State<App>,
+    query: QueryParams,
+) -> Result<At<Network>, Problem> {
+    let read = app.reader.read(query.min_index, |view| {
         let name = view.settings()?.map(|settings| settings.network);
         let fees = view.network_fees()?;
         Ok((name, fees.map_or(0, |fees| fees.average_fees_atomic)))
     });
     let node_id = app.cluster.leadership().node_id;
     Ok(read.await?.map(|known| {
-        let (facts, now_ms) = (app.live.node(), app.clock.now_ms());
-        Network::new(known, &app.about, node_id, facts, now_ms)
+        let (info, now_ms) = (app.live.node(), app.clock.now_ms());
+        Network::new(known, &app.about, node_id, info, now_ms)
     }))
 }
 
@@ -46,7 +49,7 @@ pub(crate) async fn network(State(app): State<App>, asked: Asked) -> Result<At<N
 )]
 pub(crate) async fn network_fees(
     State(app): State<App>,
-    asked: Asked,
+    query: QueryParams,
 ) -> Result<At<NetworkFees>, Problem> {
-    app.reader.read(asked.min_index, NetworkFees::read).await
+    app.reader.read(query.min_index, NetworkFees::read).await
 }

@@ -5,7 +5,7 @@ use axum::extract::State;
 
 use crate::app::App;
 use crate::dto::cluster::Nodes;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::problem::Problem;
 
 /// List the nodes of the cluster.
@@ -17,6 +17,6 @@ use crate::problem::Problem;
     tag = "nodes",
     responses((status = 200, description = "Live data", body = Nodes))
 )]
-pub(crate) async fn nodes(State(app): State<App>, _: Asked) -> Result<Json<Nodes>, Problem> {
+pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json<Nodes>, Problem> {
     Ok(Json(app.control.status().await.into()))
 }

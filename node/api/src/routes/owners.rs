@@ -10,7 +10,7 @@ use raftpool_ledger::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::destination::PaymentDestination;
 use crate::dto::incentive::{BindReferral, OwnReferral};
@@ -22,12 +22,12 @@ use crate::dto::payout::PaymentProof;
 use crate::dto::settings::scheme;
 use crate::issuer::NewToken;
 use crate::naming;
-use crate::owners::{self, Aim, Session, owner_of, session_of};
-use crate::parameters::Asked;
-use crate::parameters::places::{Named, OfMiner, OfMinerPayout, OfToken, OfWorker};
-use crate::private::{Given, created, done, not_kept, of_body};
+use crate::owners::{self, ChallengePurpose, Session, create_session, owner_of};
+use crate::parameters::QueryParams;
+use crate::parameters::path_params::{OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams};
+use crate::private::{JsonBody, created, no_content, parse_body, uncached};
 use crate::problem::{self, Problem};
-use crate::readers::{Today, payment_proof};
+use crate::readers::{IncentivesReader, payment_proof};
 use crate::reading::At;
 use crate::referral_code;
 
@@ -67,12 +67,12 @@ pub(super) fn resources() -> OpenApiRouter<App> {
 )]
 async fn challenge(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let made = owners::text_to_sign(&app, &address, Aim::Settings, &headers);
-    Ok(not_kept(made.await?))
+    let issued = owners::create_challenge(&app, &address, ChallengePurpose::Settings, &headers);
+    Ok(uncached(issued.await?))
 }
 
 /// Create a session from a signed challenge.
@@ -88,11 +88,11 @@ async fn challenge(
 )]
 async fn open_session(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
-    body: Given<OpenSession>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    body: JsonBody<OpenSession>,
 ) -> Result<Response, Problem> {
-    let proof = of_body(body)?;
+    let proof = parse_body(body)?;
     let (index, session, expires_at_ms) = owners::open(&app, &address, &proof).await?;
     let opened = SessionOpened { index, session, expires_at_ms };
     Ok(created(index, &opened))
@@ -109,13 +109,13 @@ async fn open_session(
 )]
 async fn close_session(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = create_session(&app, address, &headers).await?;
     let index = owners::close(&app, &session).await?;
-    Ok(done(index))
+    Ok(no_content(index))
 }
 
 /// Revoke all sessions of the address.
@@ -129,13 +129,13 @@ async fn close_session(
 )]
 async fn close_sessions(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let index = owners::end_all(&app, &session.miner).await?;
-    Ok(done(index))
+    let index = owners::close_all(&app, &session.miner).await?;
+    Ok(no_content(index))
 }
 
 /// Revoke an account's ownership of the address.
@@ -152,13 +152,13 @@ async fn close_sessions(
 )]
 async fn evict_account(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let session = session_of(&app, address, &headers).await?;
+    let session = create_session(&app, address, &headers).await?;
     let change = ChangeByOwner { evicts_account: true, ..ChangeByOwner::default() };
-    Ok(done(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners::change(&app, &session, change).await?))
 }
 
 /// Get the settings of an address.
@@ -176,12 +176,12 @@ async fn evict_account(
 )]
 async fn settings(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    Ok(not_kept(read(&app, session, asked.min_index).await?))
+    Ok(uncached(read(&app, session, query.min_index).await?))
 }
 
 /// Update the settings of an address.
@@ -198,13 +198,13 @@ async fn settings(
 )]
 async fn change_settings(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
-    body: Given<ChangeSettings>,
+    body: JsonBody<ChangeSettings>,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let change = change_of(of_body(body)?)?;
+    let change = parse_change(parse_body(body)?)?;
     change_and_read(&app, session, change).await
 }
 
@@ -220,13 +220,13 @@ async fn change_settings(
 )]
 async fn set_label(
     State(app): State<App>,
-    Named((address, worker)): Named<OfWorker>,
-    _: Asked,
+    PathParams((address, worker)): PathParams<OfWorker>,
+    _: QueryParams,
     request: Parts,
-    body: Given<SetLabel>,
+    body: JsonBody<SetLabel>,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let label = naming::label(&of_body(body)?.label)?;
+    let label = naming::label(&parse_body(body)?.label)?;
     let change =
         ChangeByOwner { label: Some(WorkerLabel { worker, label }), ..ChangeByOwner::default() };
     change_and_read(&app, session, change).await
@@ -246,20 +246,20 @@ async fn set_label(
 )]
 async fn make_token(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
-    body: Given<MakeOwnToken>,
+    body: JsonBody<MakeOwnToken>,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let wanted = of_body(body)?;
+    let wanted = parse_body(body)?;
     let worker = wanted.worker.filter(|name| !name.trim().is_empty());
     let worker = worker.map(|name| naming::worker(&name)).transpose()?;
-    let made = NewToken::make(&*app.issuer);
+    let issued = NewToken::generate(&*app.issuer);
     let token = MakeToken {
         miner: session.miner.clone(),
-        token_hash: made.hash.to_vec(),
-        ending: made.ending().to_owned(),
+        token_hash: issued.hash.to_vec(),
+        ending: issued.ending().to_owned(),
         label: naming::label(&wanted.label)?,
         worker: worker.unwrap_or_default(),
         expires_at_ms: wanted.expires_at_ms.unwrap_or(0),
@@ -267,8 +267,8 @@ async fn make_token(
     };
     let change = ChangeByOwner { token: Some(Box::new(token)), ..ChangeByOwner::default() };
     let index = owners::change(&app, &session, change).await?;
-    let made = OwnTokenMade { index, id: made.id(), token: made.text };
-    Ok(created(index, &made))
+    let issued = OwnTokenMade { index, id: issued.id(), token: issued.text };
+    Ok(created(index, &issued))
 }
 
 /// Revoke a mining token.
@@ -282,13 +282,13 @@ async fn make_token(
 )]
 async fn revoke_token(
     State(app): State<App>,
-    Named((address, revoked_token_id)): Named<OfToken>,
-    _: Asked,
+    PathParams((address, revoked_token_id)): PathParams<OfToken>,
+    _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
     let change = ChangeByOwner { revoked_token_id, ..ChangeByOwner::default() };
-    Ok(done(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners::change(&app, &session, change).await?))
 }
 
 /// Get the referral status of an address, its end date and the referrer's commission.
@@ -306,12 +306,12 @@ async fn revoke_token(
 )]
 async fn referral(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    read_referral(&app, session, asked.min_index).await
+    read_referral(&app, session, query.min_index).await
 }
 
 /// Apply a referral code to the address.
@@ -329,14 +329,14 @@ async fn referral(
 )]
 async fn bind_referral(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    _: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
     request: Parts,
-    body: Given<BindReferral>,
+    body: JsonBody<BindReferral>,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
     let change = ChangeByOwner {
-        referral_code: referral_code::read(&of_body(body)?.code)?,
+        referral_code: referral_code::parse(&parse_body(body)?.code)?,
         ..ChangeByOwner::default()
     };
     let index = owners::change(&app, &session, change).await?;
@@ -360,18 +360,18 @@ async fn bind_referral(
 )]
 async fn payout_proof(
     State(app): State<App>,
-    Named((address, id)): Named<OfMinerPayout>,
-    asked: Asked,
+    PathParams((address, id)): PathParams<OfMinerPayout>,
+    query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
-    let found = app.private.read(asked.min_index, move |view| {
+    let found = app.private.read(query.min_index, move |view| {
         let payout = view.payout(id)?;
         Ok(payout.filter(|it| it.payees.iter().any(|payee| payee.address == session.miner)))
     });
     let missing = || format!("this address has no payout {id}");
     let found = found.await?.or_not_found(missing)?;
-    Ok(not_kept(payment_proof(found)?))
+    Ok(uncached(payment_proof(found)?))
 }
 
 async fn read_referral(
@@ -380,23 +380,23 @@ async fn read_referral(
     min_index: Option<u64>,
 ) -> Result<Response, Problem> {
     let now_ms = app.clock.now_ms();
-    let read = app
-        .private
-        .read(min_index, move |view| Today::read(view, now_ms)?.referral(&session.miner));
-    Ok(not_kept(read.await?))
+    let read = app.private.read(min_index, move |view| {
+        IncentivesReader::read(view, now_ms)?.referral(&session.miner)
+    });
+    Ok(uncached(read.await?))
 }
 
-fn change_of(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
+fn parse_change(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
     let invalid = |problem: &str| Problem::field("payout_threshold_atomic", problem);
     let threshold = wanted.payout_threshold_atomic.map(|threshold| {
         let value = threshold.map_or(0, |threshold| threshold.0);
-        let too_much = |_| invalid(&format!("{value} is too large"));
+        let too_large = |_| invalid(&format!("{value} is too large"));
         match threshold {
             // The ledger uses zero for the pool default, but the API uses null.
             Some(_) if value == 0 => {
                 Err(invalid("must be above zero, or null for the pool default"))
             }
-            _ => u64::try_from(value).map_err(too_much),
+            _ => u64::try_from(value).map_err(too_large),
         }
     });
     if wanted.is_empty() {
@@ -422,11 +422,11 @@ async fn change_and_read(
     change: ChangeByOwner,
 ) -> Result<Response, Problem> {
     let index = owners::change(app, &session, change).await?;
-    Ok(not_kept(read(app, session, Some(index)).await?))
+    Ok(uncached(read(app, session, Some(index)).await?))
 }
 
-async fn read(app: &App, session: Session, min_index: Option<u64>) -> Answer<OwnerSettings> {
-    let accounts = app.desk.as_ref().map(|desk| desk.accounts.clone());
+async fn read(app: &App, session: Session, min_index: Option<u64>) -> ApiResult<OwnerSettings> {
+    let accounts = app.account_service.as_ref().map(|service| service.accounts.clone());
     let now_ms = app.clock.now_ms();
     let read = app.private.read(min_index, move |view| {
         let destination =

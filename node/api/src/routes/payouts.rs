@@ -2,21 +2,21 @@
 
 use axum::extract::State;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
 use crate::dto::PageBack;
-use crate::dto::names::PayoutStage;
+use crate::dto::enums::PayoutStage;
 use crate::dto::payout::{PayoutDetail, PayoutSummary};
-use crate::parameters::places::{Named, OfPayout};
+use crate::parameters::path_params::{OfPayout, PathParams};
 use crate::parameters::shared::BackInTime;
-use crate::parameters::{Asked, takes};
+use crate::parameters::{QueryParams, query_params};
 use crate::privacy::{listed, redact_payout};
 use crate::reading::At;
 
 /// Maximum number of payouts that one filtered request scans.
-const LOOKED_AT_MAX: usize = 500;
+const SCAN_MAX: usize = 500;
 
-takes! {
+query_params! {
     /// A page of payouts.
     PayoutsPage {
         /// Return only payouts with this status.
@@ -42,13 +42,13 @@ takes! {
 )]
 pub(crate) async fn payouts(
     State(app): State<App>,
-    asked: Asked<PayoutsPage>,
-) -> Answer<PageBack<PayoutSummary>> {
-    let PayoutsPage { status, page } = asked.by;
+    query: QueryParams<PayoutsPage>,
+) -> ApiResult<PageBack<PayoutSummary>> {
+    let PayoutsPage { status, page } = query.params;
     app.reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let read = |before, count| view.payouts(before, count);
-            PageBack::some(page.before, page.limit, LOOKED_AT_MAX, read, |payout| {
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |payout| {
                 let stage = PayoutStage::from(&payout.status);
                 if status.is_some_and(|status| stage != status) {
                     return Ok(None);
@@ -75,12 +75,12 @@ pub(crate) async fn payouts(
 )]
 pub(crate) async fn payout(
     State(app): State<App>,
-    Named(id): Named<OfPayout>,
-    asked: Asked,
-) -> Answer<PayoutDetail> {
+    PathParams(id): PathParams<OfPayout>,
+    query: QueryParams,
+) -> ApiResult<PayoutDetail> {
     let found = app
         .reader
-        .read(asked.min_index, move |view| {
+        .read(query.min_index, move |view| {
             let Some(payout) = view.payout(id)? else {
                 return Ok(None);
             };

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use axum::extract::State;
 use raftpool_ledger::view::LedgerView;
 
-use super::asking::Answer;
+use super::common::ApiResult;
 use crate::app::App;
+use crate::dto::block_delay::Lateness;
 use crate::dto::effort::Effort;
-use crate::dto::lateness::Lateness;
 use crate::dto::node::Node;
 use crate::dto::pool::PoolAndNode;
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::privacy::redact;
 use crate::reading::At;
 
@@ -26,21 +26,21 @@ use crate::reading::At;
         body = At<PoolAndNode>
     ))
 )]
-pub(crate) async fn pool(State(app): State<App>, asked: Asked) -> Answer<PoolAndNode> {
-    let (kept, min_index) = (Arc::clone(&app.pool), asked.min_index);
-    let mut facts = app.live.node();
+pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
+    let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
+    let mut info = app.live.node();
     let read = move |view: &LedgerView<'_>| {
-        let payout = &mut facts.payout;
+        let payout = &mut info.payout;
         for text in payout.alarms.iter_mut().chain([&mut payout.status]) {
             redact(view, text)?;
         }
-        Ok((kept.read(view, min_index)?, facts))
+        Ok((cache.read(view, min_index)?, info))
     };
     let mut found = app.reader.read(min_index, read).await?;
     found.value.0.expire_price(app.clock.now_ms());
-    let active = app.census.take(&app.reader, app.offline_after()).await?.value.active;
-    Ok(found.map(|(pool, facts)| {
-        let node = Node::new(facts, app.cluster.leadership(), app.clock.now_ms());
+    let active = app.miner_stats.get(&app.reader, app.offline_after()).await?.value.active;
+    Ok(found.map(|(pool, info)| {
+        let node = Node::new(info, app.cluster.leadership(), app.clock.now_ms());
         PoolAndNode { pool, active, node }
     }))
 }
@@ -58,8 +58,8 @@ pub(crate) async fn pool(State(app): State<App>, asked: Asked) -> Answer<PoolAnd
         body = At<Lateness>
     ))
 )]
-pub(crate) async fn lateness(State(app): State<App>, asked: Asked) -> Answer<Lateness> {
-    app.reader.read(asked.min_index, |view| Ok(Lateness::from(view.lateness()?))).await
+pub(crate) async fn lateness(State(app): State<App>, query: QueryParams) -> ApiResult<Lateness> {
+    app.reader.read(query.min_index, |view| Ok(Lateness::from(view.block_delays()?))).await
 }
 
 /// Get the effort and luck of recent blocks.
@@ -71,6 +71,6 @@ pub(crate) async fn lateness(State(app): State<App>, asked: Asked) -> Answer<Lat
     tag = "pool",
     responses((status = 200, description = "Data as of the returned log index", body = At<Effort>))
 )]
-pub(crate) async fn effort(State(app): State<App>, asked: Asked) -> Answer<Effort> {
-    app.reader.read(asked.min_index, Effort::read).await
+pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {
+    app.reader.read(query.min_index, Effort::read).await
 }

@@ -4,15 +4,15 @@ use axum::extract::State;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::SeriesQuery;
 
-use super::asking::{Answer, unknown_miner, unknown_worker};
+use super::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::app::App;
 use crate::dto::series::Series;
-use crate::parameters::places::{Named, OfMiner};
+use crate::parameters::path_params::{OfMiner, PathParams};
 use crate::parameters::shared::Stretch;
-use crate::parameters::{Asked, takes};
+use crate::parameters::{QueryParams, query_params};
 use crate::reading::At;
 
-takes! {
+query_params! {
     /// A stretch of a miner's series.
     MinersStretch {
         /// Return data for this worker only.
@@ -29,9 +29,12 @@ takes! {
     params(Stretch),
     responses((status = 200, description = "Data as of the returned log index", body = At<Series>))
 )]
-pub(crate) async fn pool_series(State(app): State<App>, asked: Asked<Stretch>) -> Answer<Series> {
-    let query = asked.by.query();
-    app.reader.read(asked.min_index, move |view| Series::of_pool(view, query)).await
+pub(crate) async fn pool_series(
+    State(app): State<App>,
+    request_query: QueryParams<Stretch>,
+) -> ApiResult<Series> {
+    let query = request_query.params.query();
+    app.reader.read(request_query.min_index, move |view| Series::of_pool(view, query)).await
 }
 
 /// Get a time series of the work of a miner or one of its workers.
@@ -44,13 +47,13 @@ pub(crate) async fn pool_series(State(app): State<App>, asked: Asked<Stretch>) -
 )]
 pub(crate) async fn miner_series(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<MinersStretch>,
-) -> Answer<Series> {
-    let MinersStretch { worker, stretch } = asked.by;
+    PathParams(address): PathParams<OfMiner>,
+    request_query: QueryParams<MinersStretch>,
+) -> ApiResult<Series> {
+    let MinersStretch { worker, stretch } = request_query.params;
     let query = stretch.query();
     let (wanted, name) = (address.clone(), worker.clone());
-    let found = app.reader.read(asked.min_index, move |view| {
+    let found = app.reader.read(request_query.min_index, move |view| {
         let spans = match &name {
             None => view.miner_series(&wanted, query)?,
             Some(name) => view.worker_series(&wanted, name, query)?,

@@ -12,22 +12,22 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::client::{Client, Gate};
 use super::connections::Connections;
-use super::http2::{Requests, serve_http_2};
-use super::https::Way;
-use super::serving::{Answering, Patience, end_all, serve_http_1};
-use super::tls::{Arrived, Stream, TlsPort, is_http_2};
-use crate::visitor::is_among;
+use super::http2::{RequestTasks, serve_http_2};
+use super::https::ConnectionKind;
+use super::serving::{ConnectionTimeouts, Responder, drain_connections, serve_http_1};
+use super::tls::{AcceptedConnection, Stream, TlsPort, is_http_2};
+use crate::client_ip::is_in_networks;
 
 /// Delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone)]
-pub(crate) struct Bounds {
+pub(crate) struct ListenerLimits {
     /// Maximum number of open connections. Excess connections are closed immediately.
     pub(crate) connections_max: usize,
     /// Maximum number of open connections per IP address.
     pub(crate) connections_per_ip_max: usize,
-    pub(crate) patience: Patience,
+    pub(crate) timeouts: ConnectionTimeouts,
     /// Maximum time that a shutdown waits for in-flight requests.
     pub(crate) shutdown_timeout: Duration,
     /// Networks of proxies, which are exempt from the per-IP limit.
@@ -35,23 +35,23 @@ pub(crate) struct Bounds {
 }
 
 /// A running listener. Dropping it aborts it; [`Listener::shutdown`] stops it gracefully.
-pub(crate) struct Listening {
+pub(crate) struct Listener {
     local_addr: SocketAddr,
     stop: watch::Sender<bool>,
-    accepting: JoinHandle<()>,
+    accept_task: JoinHandle<()>,
 }
 
-impl Listening {
+impl Listener {
     /// Binds `address` and serves connections with `acceptor`. `stop` broadcasts the shutdown.
     pub(crate) async fn start(
         address: SocketAddr,
-        door: Door,
+        acceptor: Acceptor,
         stop: watch::Sender<bool>,
     ) -> std::io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let local_addr = listener.local_addr()?;
-        let accepting = tokio::spawn(accept(listener, door, stop.subscribe()));
-        Ok(Self { local_addr, stop, accepting })
+        let accept_task = tokio::spawn(accept(listener, acceptor, stop.subscribe()));
+        Ok(Self { local_addr, stop, accept_task })
     }
 
     pub(crate) fn local_addr(&self) -> SocketAddr {
@@ -63,38 +63,38 @@ impl Listening {
     pub(crate) async fn shutdown(mut self) {
         // Sending fails only if the task has already ended, which is the goal.
         let _ = self.stop.send(true);
-        if let Err(error) = (&mut self.accepting).await {
+        if let Err(error) = (&mut self.accept_task).await {
             tracing::error!(%error, address = %self.local_addr, "listener failed");
         }
     }
 }
 
-impl Drop for Listening {
+impl Drop for Listener {
     fn drop(&mut self) {
-        self.accepting.abort();
+        self.accept_task.abort();
     }
 }
 
 /// Admits and serves connections. Listeners that share an acceptor also share its limits.
 #[derive(Clone)]
-pub(crate) struct Door {
+pub(crate) struct Acceptor {
     router: Router,
     /// `None` if there is no certificate.
     tls: Option<TlsPort>,
     gate: Gate,
-    bounds: Arc<Bounds>,
+    limits: Arc<ListenerLimits>,
     /// The networks that may connect. If empty, all may.
     peers: Arc<[IpNet]>,
 }
 
-impl Door {
-    pub(crate) fn new(router: Router, tls: Option<TlsPort>, bounds: Bounds) -> Self {
-        let places = Connections::new(bounds.connections_max, bounds.connections_per_ip_max);
+impl Acceptor {
+    pub(crate) fn new(router: Router, tls: Option<TlsPort>, limits: ListenerLimits) -> Self {
+        let connections = Connections::new(limits.connections_max, limits.connections_per_ip_max);
         Self {
             router,
             tls,
-            gate: Gate::new(places, &bounds.proxies),
-            bounds: Arc::new(bounds),
+            gate: Gate::new(connections, &limits.proxies),
+            limits: Arc::new(limits),
             peers: Arc::default(),
         }
     }
@@ -111,42 +111,42 @@ impl Door {
         self,
         stream: TcpStream,
         client: Client,
-        requests: Requests,
+        requests: RequestTasks,
         mut stopped: watch::Receiver<bool>,
     ) {
-        let patience = self.bounds.patience;
-        let arrived = match &self.tls {
-            None => Some(Arrived { stream: Stream::Plain(stream), client }),
+        let timeouts = self.limits.timeouts;
+        let accepted = match &self.tls {
+            None => Some(AcceptedConnection { stream: Stream::Plain(stream), client }),
             Some(tls) => tokio::select! {
-                arrived = tls.receive(stream, client, patience.header_timeout) => arrived,
+                accepted = tls.accept(stream, client, timeouts.header_timeout) => accepted,
                 _ = stopped.changed() => None,
             },
         };
         // The client holds its slot until this function returns.
-        let Some(Arrived { stream, client }) = arrived else {
+        let Some(AcceptedConnection { stream, client }) = accepted else {
             return;
         };
-        let answering = |way| Answering::new(self.router, Some(client.peer), way);
+        let responder = |kind| Responder::new(self.router, Some(client.peer), kind);
         match stream {
             Stream::Plain(stream) => {
-                let way = client.is_brought.then_some(Way::Brought);
-                serve_http_1(stream, answering(way), patience, stopped).await;
+                let kind = client.is_forwarded.then_some(ConnectionKind::Forwarded);
+                serve_http_1(stream, responder(kind), timeouts, stopped).await;
             }
             Stream::Encrypted(stream) if is_http_2(&stream) => {
-                let answering = answering(Some(Way::Encrypted));
-                serve_http_2(stream, answering, client, requests, patience, stopped).await;
+                let responder = responder(Some(ConnectionKind::Encrypted));
+                serve_http_2(stream, responder, client, requests, timeouts, stopped).await;
             }
             Stream::Encrypted(stream) => {
-                let answering = answering(Some(Way::Encrypted));
-                serve_http_1(stream, answering, patience, stopped).await;
+                let responder = responder(Some(ConnectionKind::Encrypted));
+                serve_http_1(stream, responder, timeouts, stopped).await;
             }
         }
     }
 }
 
 /// Serves every connection of a listener until `stopped` changes.
-async fn accept(listener: TcpListener, door: Door, mut stopped: watch::Receiver<bool>) {
-    let requests = Requests::default();
+async fn accept(listener: TcpListener, acceptor: Acceptor, mut stopped: watch::Receiver<bool>) {
+    let requests = RequestTasks::default();
     let mut tasks = JoinSet::new();
     loop {
         let accepted = tokio::select! {
@@ -155,24 +155,26 @@ async fn accept(listener: TcpListener, door: Door, mut stopped: watch::Receiver<
             _ = stopped.changed() => break,
         };
         match accepted {
-            Ok((_, peer)) if !door.peers.is_empty() && !is_among(&door.peers, peer.ip()) => {
+            Ok((_, peer))
+                if !acceptor.peers.is_empty() && !is_in_networks(&acceptor.peers, peer.ip()) =>
+            {
                 tracing::debug!(%peer, "rejected connection from a network that is not allowed");
             }
             Ok((stream, peer)) => {
-                let Some(client) = door.gate.admit(peer) else {
+                let Some(client) = acceptor.gate.admit(peer) else {
                     tracing::debug!(%peer, "rejected connection: too many connections");
                     continue;
                 };
-                let serving = door.clone();
+                let serving = acceptor.clone();
                 tasks.spawn(serving.serve(stream, client, requests.clone(), stopped.clone()));
             }
             Err(error) => {
                 tracing::warn!(%error, "cannot accept an HTTP connection");
-                tokio::time::sleep(ACCEPT_PAUSE).await;
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
             }
         }
     }
     drop(listener);
-    end_all(tasks, door.bounds.shutdown_timeout).await;
-    requests.end().await;
+    drain_connections(tasks, acceptor.limits.shutdown_timeout).await;
+    requests.shutdown().await;
 }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::visitor::network_of;
+use crate::client_ip::network_of;
 
 #[derive(Clone)]
 pub(crate) struct Connections {
@@ -44,12 +44,12 @@ impl Connections {
     fn admit_up_to(&self, ip: IpAddr, per_ip_max: usize) -> Option<Slot> {
         let ip = network_of(ip);
         let mut counts = lock(&self.counts);
-        let of_ip = counts.by_ip.get(&ip).copied().unwrap_or(0);
-        if counts.open >= self.open_max || of_ip >= per_ip_max {
+        let ip_count = counts.by_ip.get(&ip).copied().unwrap_or(0);
+        if counts.open >= self.open_max || ip_count >= per_ip_max {
             return None;
         }
         counts.open += 1;
-        counts.by_ip.insert(ip, of_ip + 1);
+        counts.by_ip.insert(ip, ip_count + 1);
         Some(Slot { counts: Arc::clone(&self.counts), ip })
     }
 }
@@ -59,7 +59,7 @@ impl Drop for Slot {
         let mut counts = lock(&self.counts);
         counts.open -= 1;
         match counts.by_ip.get_mut(&self.ip) {
-            Some(of_ip) if *of_ip > 1 => *of_ip -= 1,
+            Some(ip_count) if *ip_count > 1 => *ip_count -= 1,
             _ => {
                 counts.by_ip.remove(&self.ip);
             }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn limits_hold_for_all_and_for_each_address_and_are_given_back() {
+    fn total_and_per_ip_limits_apply_until_slots_are_dropped() {
         let connections = Connections::new(3, 2);
         let (a, b) = (IpAddr::from([127, 0, 0, 1]), IpAddr::from([127, 0, 0, 2]));
         let first = connections.admit(a).unwrap();
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn all_addresses_of_a_network_of_ipv6_are_one_visitors() {
+    fn ipv6_addresses_in_one_network_share_a_limit() {
         let connections = Connections::new(9, 1);
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
         let _first = connections.admit(ip("2001:db8::1")).unwrap();

@@ -25,7 +25,7 @@ use tokio::task::JoinSet;
 
 use super::client::Client;
 use super::connections::Slot;
-use super::serving::{Answering, LongAnswer, Patience, run};
+use super::serving::{ConnectionTimeouts, Responder, StreamingFlag, run};
 use crate::problem::{self, Problem};
 
 /// Maximum size of a request's headers.
@@ -34,12 +34,12 @@ const HEADERS_BYTES_MAX: u32 = 16 * 1024;
 /// allowed per IP address.
 const REQUESTS_MAX: u32 = 64;
 /// Maximum number of streams that the client has reset and the server has not yet released.
-const TAKEN_BACK_MAX: usize = 20;
+const RESET_STREAMS_MAX: usize = 20;
 /// Maximum number of buffered bytes for a response, and for a request.
 const WINDOW_BYTES: u32 = 64 * 1024;
 /// Maximum size of a response chunk. If the body were handed over at once, it would count as sent
 /// before the client had read it.
-const PIECE_BYTES_MAX: usize = 16 * 1024;
+const CHUNK_BYTES_MAX: usize = 16 * 1024;
 /// How often an idle client is pinged, and how long it may take to respond.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
@@ -50,9 +50,9 @@ const CLOSE_TIMEOUT_LONG: Duration = Duration::from_secs(2 * 3_600);
 
 /// Runs the requests of all of a listener's connections, each in its own task.
 #[derive(Clone, Default)]
-pub(super) struct Requests(Arc<Mutex<JoinSet<()>>>);
+pub(super) struct RequestTasks(Arc<Mutex<JoinSet<()>>>);
 
-impl<F: Future<Output = ()> + Send + 'static> Executor<F> for Requests {
+impl<F: Future<Output = ()> + Send + 'static> Executor<F> for RequestTasks {
     fn execute(&self, request: F) {
         let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         while tasks.try_join_next().is_some() {}
@@ -60,9 +60,9 @@ impl<F: Future<Output = ()> + Send + 'static> Executor<F> for Requests {
     }
 }
 
-impl Requests {
+impl RequestTasks {
     /// Aborts the remaining tasks and waits until they have released their resources.
-    pub(super) async fn end(&self) {
+    pub(super) async fn shutdown(&self) {
         let mut tasks = {
             let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             std::mem::take(&mut *tasks)
@@ -74,40 +74,40 @@ impl Requests {
 /// Serves one connection until it ends, is too old, is idle, or `stopped` changes.
 pub(super) async fn serve_http_2(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    answering: Answering,
+    responder: Responder,
     client: Client,
-    requests: Requests,
-    patience: Patience,
+    requests: RequestTasks,
+    timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let long_answer = answering.long_answer.clone();
+    let streaming = responder.streaming.clone();
     let open = OpenRequests::default();
     let counted = open.clone();
     let service = service_fn(move |mut request| {
         // The connection's own slot covers one request at a time.
-        let is_further = !counted.are_none();
-        let place = is_further.then(|| client.further_place()).flatten();
-        let is_refused = is_further && place.is_none();
-        let one = counted.one_more();
-        name_host(&mut request);
-        let answer = (!is_refused).then(|| answering.answer(request));
+        let is_concurrent = !counted.is_empty();
+        let slot = is_concurrent.then(|| client.extra_slot()).flatten();
+        let is_rejected = is_concurrent && slot.is_none();
+        let open_request = counted.begin();
+        set_host_header(&mut request);
+        let pending = (!is_rejected).then(|| responder.respond(request));
         async move {
-            let response = match answer {
-                Some(answer) => answer.await?,
-                None => refuse(),
+            let response = match pending {
+                Some(pending) => pending.await?,
+                None => busy_response(),
             };
-            Ok::<_, Infallible>(response.map(|body| Counted {
+            Ok::<_, Infallible>(response.map(|body| CountedBody {
                 body,
-                rest: Bytes::new(),
-                _one: one,
-                _place: place,
+                buffered: Bytes::new(),
+                _open_request: open_request,
+                _slot: slot,
             }))
         }
     });
     let connection = http2::Builder::new(requests)
         .timer(TokioTimer::new())
         .max_concurrent_streams(REQUESTS_MAX)
-        .max_pending_accept_reset_streams(TAKEN_BACK_MAX)
+        .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
         .max_header_list_size(HEADERS_BYTES_MAX)
         .max_send_buf_size(WINDOW_BYTES as usize)
         .initial_stream_window_size(WINDOW_BYTES)
@@ -116,19 +116,19 @@ pub(super) async fn serve_http_2(
         .keep_alive_timeout(PING_TIMEOUT)
         .serve_connection(TokioIo::new(stream), service);
     let finish = http2::Connection::graceful_shutdown;
-    let enough = enough(patience, open, long_answer);
+    let enough = expiry(timeouts, open, streaming);
     run(connection, finish, enough, stopped).await;
 }
 
 /// Copies the URI's authority to the `Host` header, where handlers expect it.
-fn name_host(request: &mut Request<Incoming>) {
+fn set_host_header(request: &mut Request<Incoming>) {
     let host = request.uri().authority();
     if let Some(Ok(host)) = host.map(|host| HeaderValue::from_str(host.as_str())) {
         request.headers_mut().insert(header::HOST, host);
     }
 }
 
-fn refuse() -> Response {
+fn busy_response() -> Response {
     let detail = "wait for pending requests to complete, or try another node";
     let problem = Problem::new(problem::BUSY, detail);
     problem.retry_after(1).into_response()
@@ -136,16 +136,16 @@ fn refuse() -> Response {
 
 /// Waits until the connection is too old or has been idle for the header timeout, then returns its
 /// close timeout.
-async fn enough(
-    patience: Patience,
+async fn expiry(
+    timeouts: ConnectionTimeouts,
     open: OpenRequests,
-    long_answer: LongAnswer,
+    streaming: StreamingFlag,
 ) -> Option<Duration> {
     tokio::select! {
-        () = tokio::time::sleep(patience.connection_age_max) => {}
-        () = open.none_for(patience.header_timeout) => {}
+        () = tokio::time::sleep(timeouts.connection_age_max) => {}
+        () = open.idle_for(timeouts.header_timeout) => {}
     }
-    Some(match long_answer.is_begun() {
+    Some(match streaming.is_set() {
         true => CLOSE_TIMEOUT_LONG,
         false => CLOSE_TIMEOUT,
     })
@@ -159,17 +159,17 @@ struct OpenRequests(Arc<watch::Sender<usize>>);
 struct OpenRequest(OpenRequests);
 
 impl OpenRequests {
-    fn are_none(&self) -> bool {
+    fn is_empty(&self) -> bool {
         *self.0.borrow() == 0
     }
 
-    fn one_more(&self) -> OpenRequest {
+    fn begin(&self) -> OpenRequest {
         self.0.send_modify(|open| *open += 1);
         OpenRequest(self.clone())
     }
 
     /// Waits until no request has been open for `time`.
-    async fn none_for(&self, time: Duration) {
+    async fn idle_for(&self, time: Duration) {
         let mut open = self.0.subscribe();
         loop {
             let is_idle = *open.borrow_and_update() == 0;
@@ -191,15 +191,15 @@ impl Drop for OpenRequest {
 }
 
 /// A response body that keeps its request open until it is fully sent.
-struct Counted {
+struct CountedBody {
     body: Body,
     /// Data from `body` that has not been yielded yet.
-    rest: Bytes,
-    _one: OpenRequest,
-    _place: Option<Slot>,
+    buffered: Bytes,
+    _open_request: OpenRequest,
+    _slot: Option<Slot>,
 }
 
-impl hyper::body::Body for Counted {
+impl hyper::body::Body for CountedBody {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -207,28 +207,28 @@ impl hyper::body::Body for Counted {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        if self.rest.is_empty() {
+        if self.buffered.is_empty() {
             let Some(frame) = ready!(Pin::new(&mut self.body).poll_frame(context)?) else {
                 return Poll::Ready(None);
             };
             match frame.into_data() {
-                Ok(data) => self.rest = data,
+                Ok(data) => self.buffered = data,
                 Err(trailers) => return Poll::Ready(Some(Ok(trailers))),
             }
         }
-        let length = self.rest.len().min(PIECE_BYTES_MAX);
-        let piece = self.rest.split_to(length);
-        Poll::Ready(Some(Ok(Frame::data(piece))))
+        let length = self.buffered.len().min(CHUNK_BYTES_MAX);
+        let chunk = self.buffered.split_to(length);
+        Poll::Ready(Some(Ok(Frame::data(chunk))))
     }
 
     fn is_end_stream(&self) -> bool {
-        self.rest.is_empty() && self.body.is_end_stream()
+        self.buffered.is_empty() && self.body.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {
-        let to_come = self.body.size_hint().exact();
-        to_come.map_or_else(SizeHint::default, |bytes| {
-            SizeHint::with_exact(bytes + self.rest.len() as u64)
+        let remaining = self.body.size_hint().exact();
+        remaining.map_or_else(SizeHint::default, |bytes| {
+            SizeHint::with_exact(bytes + self.buffered.len() as u64)
         })
     }
 }
@@ -238,39 +238,39 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_connection_is_idle_only_when_no_answer_is_on_its_way() {
+    async fn connection_is_idle_only_without_open_requests() {
         let open = OpenRequests::default();
         let time = Duration::from_secs(10);
-        let request = open.one_more();
-        let idle = tokio::time::timeout(time * 10, open.none_for(time));
+        let request = open.begin();
+        let idle = tokio::time::timeout(time * 10, open.idle_for(time));
         assert!(idle.await.is_err());
         drop(request);
-        assert!(tokio::time::timeout(time * 2, open.none_for(time)).await.is_ok());
+        assert!(tokio::time::timeout(time * 2, open.idle_for(time)).await.is_ok());
     }
 
     #[tokio::test]
-    async fn an_answer_counts_until_its_last_piece_is_taken() {
+    async fn request_stays_open_until_last_chunk_is_read() {
         use futures_util::StreamExt;
 
-        let text = vec![7; 2 * PIECE_BYTES_MAX + 1];
+        let text = vec![7; 2 * CHUNK_BYTES_MAX + 1];
         let open = OpenRequests::default();
-        let answer = Counted {
+        let response = CountedBody {
             body: Body::from(text.clone()),
-            rest: Bytes::new(),
-            _one: open.one_more(),
-            _place: None,
+            buffered: Bytes::new(),
+            _open_request: open.begin(),
+            _slot: None,
         };
         let whole = Some(text.len() as u64);
-        assert_eq!(hyper::body::Body::size_hint(&answer).exact(), whole);
-        let mut pieces = Body::new(answer).into_data_stream();
-        let mut taken = Vec::new();
+        assert_eq!(hyper::body::Body::size_hint(&response).exact(), whole);
+        let mut chunks = Body::new(response).into_data_stream();
+        let mut received = Vec::new();
         for _ in 0..3 {
-            assert!(!open.are_none());
-            taken.extend(pieces.next().await.unwrap().unwrap());
+            assert!(!open.is_empty());
+            received.extend(chunks.next().await.unwrap().unwrap());
         }
-        assert_eq!(taken, text);
-        assert!(pieces.next().await.is_none());
-        drop(pieces);
-        assert!(open.are_none());
+        assert_eq!(received, text);
+        assert!(chunks.next().await.is_none());
+        drop(chunks);
+        assert!(open.is_empty());
     }
 }

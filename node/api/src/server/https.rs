@@ -15,11 +15,11 @@ use ipnet::IpNet;
 use tokio::sync::watch;
 
 use super::tls::ApiTls;
+use crate::client_ip::is_in_networks;
 use crate::site;
-use crate::visitor::is_among;
 
 /// Headers that proxies add and browsers never send.
-pub(crate) const SIGNS_OF_PROXIES: [HeaderName; 4] = [
+pub(crate) const PROXY_HEADERS: [HeaderName; 4] = [
     HeaderName::from_static("x-forwarded-proto"),
     HeaderName::from_static("x-forwarded-for"),
     header::FORWARDED,
@@ -28,14 +28,14 @@ pub(crate) const SIGNS_OF_PROXIES: [HeaderName; 4] = [
 
 /// Marks a request that did not arrive directly over plain HTTP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum ConnectionKind {
     /// Over TLS.
     Encrypted,
     /// Over plain HTTP from a load balancer that reports the client's address, but not its scheme.
-    Brought,
+    Forwarded,
 }
 
-struct Rules {
+struct HttpsPolicy {
     redirects_pages: watch::Receiver<bool>,
     /// The `Strict-Transport-Security` value for TLS responses, if enabled.
     hsts: Option<HeaderValue>,
@@ -43,27 +43,27 @@ struct Rules {
 }
 
 /// Adds HTTPS redirects and HSTS to a router.
-pub(crate) fn lead(router: Router, tls: &ApiTls, proxies: &[IpNet]) -> Router {
+pub(crate) fn with_https_policy(router: Router, tls: &ApiTls, proxies: &[IpNet]) -> Router {
     let hsts = format!("max-age={}", tls.hsts_seconds);
     let hsts = HeaderValue::try_from(hsts).ok();
-    let rules = Rules {
+    let policy = HttpsPolicy {
         redirects_pages: tls.redirects_pages.clone(),
         hsts: hsts.filter(|_| tls.hsts_seconds > 0),
         proxies: proxies.to_vec(),
     };
-    router.layer(middleware::from_fn_with_state(Arc::new(rules), apply))
+    router.layer(middleware::from_fn_with_state(Arc::new(policy), apply))
 }
 
-async fn apply(State(rules): State<Arc<Rules>>, request: Request, next: Next) -> Response {
-    if request.extensions().get() == Some(&Way::Encrypted) {
+async fn apply(State(policy): State<Arc<HttpsPolicy>>, request: Request, next: Next) -> Response {
+    if request.extensions().get() == Some(&ConnectionKind::Encrypted) {
         let mut response = next.run(request).await;
-        if let Some(hsts) = &rules.hsts {
+        if let Some(hsts) = &policy.hsts {
             let headers = response.headers_mut();
             headers.insert(header::STRICT_TRANSPORT_SECURITY, hsts.clone());
         }
         return response;
     }
-    match rules.better_address(&request) {
+    match policy.redirect_target(&request) {
         Some(address) => {
             // Must not be cached, because the operator may disable TLS again.
             let headers = [
@@ -76,16 +76,16 @@ async fn apply(State(rules): State<Arc<Rules>>, request: Request, next: Next) ->
     }
 }
 
-impl Rules {
+impl HttpsPolicy {
     /// Returns the HTTPS URL for a page requested over plain HTTP. Returns `None` behind any proxy,
     /// even an unconfigured one.
-    fn better_address(&self, request: &Request) -> Option<HeaderValue> {
+    fn redirect_target(&self, request: &Request) -> Option<HeaderValue> {
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
         let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
         // Behind a proxy the browser may already be using TLS, and a redirect would loop.
-        let is_proxied = request.extensions().get() == Some(&Way::Brought)
-            || peer.is_some_and(|peer| is_among(&self.proxies, peer.0.ip()))
-            || SIGNS_OF_PROXIES.iter().any(|name| request.headers().contains_key(name));
+        let is_proxied = request.extensions().get() == Some(&ConnectionKind::Forwarded)
+            || peer.is_some_and(|peer| is_in_networks(&self.proxies, peer.0.ip()))
+            || PROXY_HEADERS.iter().any(|name| request.headers().contains_key(name));
         let is_page = is_read && accepts_pages(request.headers()) && site::is_page(request.uri());
         if !is_page || is_proxied || !*self.redirects_pages.borrow() {
             return None;
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_public_names_are_worth_a_redirect() {
+    fn only_public_host_names_are_redirected() {
         for (host, is_public) in [
             ("pool.example", true),
             ("eu-1.pool.example:8000", true),

@@ -50,13 +50,13 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_header_names_the_visitor_and_leaves_what_follows() {
+    async fn header_yields_client_address_and_consumes_nothing_more() {
         let mut header = b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c".to_vec();
         header.extend([203, 0, 113, 7, 127, 0, 0, 1, 0x11, 0x5c, 0, 80]);
-        let visitor: SocketAddr = ([203, 0, 113, 7], 4_444).into();
+        let client: SocketAddr = ([203, 0, 113, 7], 4_444).into();
         let bytes = [&header, &b"GET /"[..]].concat();
         let mut stream = bytes.as_slice();
-        assert_eq!(read(&mut stream).await.unwrap(), Some(visitor));
+        assert_eq!(read(&mut stream).await.unwrap(), Some(client));
         assert_eq!(stream, b"GET /");
         header[12] = 0x20;
         assert_eq!(read(&mut header.as_slice()).await.unwrap(), None);

@@ -21,7 +21,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::https::Way;
+use super::https::ConnectionKind;
 
 /// Size of a connection's buffer, which must hold the request headers.
 const BUFFER_BYTES_MAX: usize = 16 * 1024;
@@ -31,21 +31,21 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Marks a response that streams for as long as the client listens, which exempts it from the
 /// connection's maximum age.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct LongAnswer(Arc<AtomicBool>);
+pub(crate) struct StreamingFlag(Arc<AtomicBool>);
 
-impl LongAnswer {
+impl StreamingFlag {
     /// Marks the response as streaming. From then on, it decides when it ends.
-    pub(crate) fn begin(&self) {
+    pub(crate) fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn is_begun(&self) -> bool {
+    pub(super) fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Patience {
+pub(crate) struct ConnectionTimeouts {
     /// Maximum time for a client to send the request headers.
     pub(crate) header_timeout: Duration,
     /// Maximum age of a connection. It is closed after its current request.
@@ -53,24 +53,28 @@ pub(crate) struct Patience {
 }
 
 /// Passes a connection's requests to the router, with the connection's details as extensions.
-pub(super) struct Answering {
+pub(super) struct Responder {
     router: TowerToHyperService<Router>,
     peer: Option<SocketAddr>,
-    way: Option<Way>,
-    pub(super) long_answer: LongAnswer,
+    kind: Option<ConnectionKind>,
+    pub(super) streaming: StreamingFlag,
 }
 
-impl Answering {
-    pub(super) fn new(router: Router, peer: Option<SocketAddr>, way: Option<Way>) -> Self {
+impl Responder {
+    pub(super) fn new(
+        router: Router,
+        peer: Option<SocketAddr>,
+        kind: Option<ConnectionKind>,
+    ) -> Self {
         Self {
             router: TowerToHyperService::new(router),
             peer,
-            way,
-            long_answer: LongAnswer::default(),
+            kind,
+            streaming: StreamingFlag::default(),
         }
     }
 
-    pub(super) fn answer(
+    pub(super) fn respond(
         &self,
         mut request: Request<Incoming>,
     ) -> impl Future<Output = Result<Response<Body>, Infallible>> + Send + use<> {
@@ -78,13 +82,13 @@ impl Answering {
         if let Some(peer) = self.peer {
             extensions.insert(ConnectInfo(peer));
         }
-        if self.way == Some(Way::Encrypted) {
+        if self.kind == Some(ConnectionKind::Encrypted) {
             extensions.insert(Scheme::HTTPS);
         }
-        if let Some(way) = self.way {
-            extensions.insert(way);
+        if let Some(kind) = self.kind {
+            extensions.insert(kind);
         }
-        extensions.insert(self.long_answer.clone());
+        extensions.insert(self.streaming.clone());
         self.router.call(request)
     }
 }
@@ -95,31 +99,31 @@ pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<SocketAddr>,
     router: Router,
-    patience: Patience,
+    timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let answering = Answering::new(router, peer, None);
-    serve_http_1(stream, answering, patience, stopped).await;
+    let responder = Responder::new(router, peer, None);
+    serve_http_1(stream, responder, timeouts, stopped).await;
 }
 
 pub(super) async fn serve_http_1(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    answering: Answering,
-    patience: Patience,
+    responder: Responder,
+    timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let long_answer = answering.long_answer.clone();
-    let service = service_fn(move |request| answering.answer(request));
+    let streaming = responder.streaming.clone();
+    let service = service_fn(move |request| responder.respond(request));
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
-        .header_read_timeout(patience.header_timeout)
+        .header_read_timeout(timeouts.header_timeout)
         .max_buf_size(BUFFER_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
     let too_old = async move {
-        tokio::time::sleep(patience.connection_age_max).await;
+        tokio::time::sleep(timeouts.connection_age_max).await;
         // A streaming response ends by itself, at the latest when the server stops.
-        (!long_answer.is_begun()).then_some(CLOSE_TIMEOUT)
+        (!streaming.is_set()).then_some(CLOSE_TIMEOUT)
     };
     let finish = http1::UpgradeableConnection::graceful_shutdown;
     run(connection, finish, too_old, stopped).await;
@@ -132,14 +136,14 @@ pub(super) async fn serve_http_1(
 pub(super) async fn run<C: Future>(
     connection: C,
     finish: impl Fn(Pin<&mut C>),
-    enough: impl Future<Output = Option<Duration>>,
+    expiry: impl Future<Output = Option<Duration>>,
     mut stopped: watch::Receiver<bool>,
 ) {
     tokio::pin!(connection);
     tokio::select! {
         // Disconnects and malformed requests are the client's errors, so they are ignored.
         _ = connection.as_mut() => {}
-        timeout = enough => {
+        timeout = expiry => {
             finish(connection.as_mut());
             match timeout {
                 Some(timeout) => {
@@ -158,7 +162,7 @@ pub(super) async fn run<C: Future>(
 }
 
 /// Waits for connections that are shutting down, and aborts those that exceed the timeout.
-pub(crate) async fn end_all(mut connections: JoinSet<()>, timeout: Duration) {
+pub(crate) async fn drain_connections(mut connections: JoinSet<()>, timeout: Duration) {
     let all_ended = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(timeout, all_ended).await.is_err() {
         // Waits until the aborted tasks have released their resources.

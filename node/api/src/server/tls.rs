@@ -40,7 +40,7 @@ pub struct ApiTls {
 pub(crate) struct TlsPort(TlsAcceptor);
 
 /// A connection that is ready for requests, with its client.
-pub(super) struct Arrived {
+pub(super) struct AcceptedConnection {
     pub(super) stream: Stream,
     pub(super) client: Client,
 }
@@ -72,15 +72,15 @@ impl TlsPort {
     ///
     /// Returns `None` if the client disconnects, or does not send data and complete any handshake
     /// within `timeout`.
-    pub(super) async fn receive(
+    pub(super) async fn accept(
         &self,
         stream: TcpStream,
         client: Client,
         timeout: Duration,
-    ) -> Option<Arrived> {
-        let arriving = self.arrive(stream, client);
-        match tokio::time::timeout(timeout, arriving).await {
-            Ok(Ok(arrived)) => Some(arrived),
+    ) -> Option<AcceptedConnection> {
+        let negotiation = self.negotiate(stream, client);
+        match tokio::time::timeout(timeout, negotiation).await {
+            Ok(Ok(accepted)) => Some(accepted),
             Ok(Err(error)) => {
                 tracing::debug!(%error, "API connection closed before its first request");
                 None
@@ -92,12 +92,16 @@ impl TlsPort {
         }
     }
 
-    async fn arrive(&self, mut stream: TcpStream, mut client: Client) -> io::Result<Arrived> {
+    async fn negotiate(
+        &self,
+        mut stream: TcpStream,
+        mut client: Client,
+    ) -> io::Result<AcceptedConnection> {
         let mut first = first_byte(&stream).await?;
         if client.is_proxy && first == proxy_header::FIRST_BYTE {
-            if let Some(visitor) = proxy_header::read(&mut stream).await? {
+            if let Some(source) = proxy_header::read(&mut stream).await? {
                 let too_many = || io::Error::other("the client has reached its connection limit");
-                client = client.bring(visitor).ok_or_else(too_many)?;
+                client = client.forward(source).ok_or_else(too_many)?;
             }
             first = first_byte(&stream).await?;
         }
@@ -105,7 +109,7 @@ impl TlsPort {
             TLS_HANDSHAKE => Stream::Encrypted(Box::new(self.0.accept(stream).await?)),
             _ => Stream::Plain(stream),
         };
-        Ok(Arrived { stream, client })
+        Ok(AcceptedConnection { stream, client })
     }
 }
 

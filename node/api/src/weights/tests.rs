@@ -20,12 +20,12 @@ const MINERS: u64 = 1_100;
 const BLOCKS: u64 = 60;
 
 /// Counts the reads of a state.
-pub(crate) struct Counting<'a> {
+pub(crate) struct CountingState<'a> {
     state: &'a MemoryState,
     reads: Cell<usize>,
 }
 
-impl<'a> Counting<'a> {
+impl<'a> CountingState<'a> {
     pub(crate) fn new(state: &'a MemoryState) -> Self {
         let reads = Cell::new(0);
         Self { state, reads }
@@ -37,7 +37,7 @@ impl<'a> Counting<'a> {
     }
 }
 
-impl StateRead for Counting<'_> {
+impl StateRead for CountingState<'_> {
     fn coin(&self) -> CoinId {
         CoinId::DEFAULT
     }
@@ -103,41 +103,41 @@ pub(crate) fn pool() -> MemoryState {
     cluster.state()
 }
 
-fn amounts(state: &dyn StateRead, kept: &WeightsKept, miner: u64) -> Vec<(u64, u128)> {
+fn amounts(state: &dyn StateRead, cache: &WeightsCache, miner: u64) -> Vec<(u64, u128)> {
     let view = LedgerView::new(state);
-    let page = rewards_of(&view, kept, &address(miner), None, 20, 1_000).unwrap();
+    let page = rewards_of(&view, cache, &address(miner), None, 20, 1_000).unwrap();
     let amount = |row: Reward| (row.block_number, row.amount_atomic.0);
     page.into_items().into_iter().map(amount).collect()
 }
 
 /// The number of reads must scale with the requested page size, not the maximum one.
 #[test]
-fn a_page_of_rewards_reads_its_blocks_and_a_record_of_weights_for_each() {
+fn rewards_page_reads_one_weights_record_per_block() {
     let state = pool();
-    let (counting, kept) = (Counting::new(&state), WeightsKept::default());
-    assert_eq!(amounts(&counting, &kept, 3).len(), 20);
+    let (counting, cache) = (CountingState::new(&state), WeightsCache::default());
+    assert_eq!(amounts(&counting, &cache, 3).len(), 20);
     let first = counting.take();
     // The newest block pays nothing yet, so filling the page takes a second batch of blocks.
     assert!(first <= 2 * 21 + 20 + 10, "{first} reads");
     // A neighbouring miner's weights are in the same records.
-    assert_eq!(amounts(&counting, &kept, 4).len(), 20);
+    assert_eq!(amounts(&counting, &cache, 4).len(), 20);
     let second = counting.take();
     assert!(second <= 2 * 21 + 10, "{second} reads");
 }
 
 #[test]
-fn weights_that_are_kept_are_those_of_the_ledger() {
+fn cached_weights_match_the_ledger() {
     let state = pool();
     let view = LedgerView::new(&state);
-    let kept = WeightsKept::default();
+    let cache = WeightsCache::default();
     // Iterate in both directions, so that each record is approached from its start and from its
     // end.
     let mut miners: Vec<u64> = (0..MINERS).step_by(37).collect();
     let back = miners.iter().rev().copied().collect::<Vec<_>>();
     miners.extend(back.into_iter().chain([0, MINERS - 1]));
     for miner in miners {
-        let of_memory = amounts(&state, &kept, miner);
-        for (block, amount) in &of_memory {
+        let cached = amounts(&state, &cache, miner);
+        for (block, amount) in &cached {
             let parts = view.block_shares(&hash(*block), 100_000_000).unwrap();
             let part = parts.iter().find(|(of, _)| *of == address(miner));
             if *block < BLOCKS {
@@ -145,28 +145,28 @@ fn weights_that_are_kept_are_those_of_the_ledger() {
                 assert_eq!(part, Some(*amount), "miner {miner}, block {block}");
             }
         }
-        assert_eq!(of_memory.len(), 20, "miner {miner}");
+        assert_eq!(cached.len(), 20, "miner {miner}");
     }
     let view = LedgerView::new(&state);
-    assert_eq!(kept.of(&view, BLOCKS, u64::MAX, BLOCKS).unwrap(), 0);
-    assert_eq!(kept.of(&view, BLOCKS + 1, 1, BLOCKS).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, BLOCKS, u64::MAX, BLOCKS).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, BLOCKS + 1, 1, BLOCKS).unwrap(), 0);
 }
 
 #[test]
-fn only_so_many_records_are_kept_and_the_oldest_block_goes_first() {
+fn cache_is_bounded_and_evicts_oldest_block() {
     const COPIES: u64 = 10;
     let state = pool();
-    let (view, kept) = (LedgerView::new(&state), WeightsKept::default());
+    let (view, cache) = (LedgerView::new(&state), WeightsCache::default());
     for copy in 0..COPIES {
         for block in 1..=BLOCKS {
             let weights = view.weights_around(block, 1).unwrap().unwrap();
-            kept.keep(block + copy * BLOCKS, 1, weights);
+            cache.insert(block + copy * BLOCKS, 1, weights);
         }
     }
-    assert_eq!(kept.records().len(), RECORDS_MAX);
-    assert!(kept.known(COPIES * BLOCKS, 1).is_some());
-    assert!(kept.known(1, 1).is_none());
+    assert_eq!(cache.records().len(), RECORDS_MAX);
+    assert!(cache.get(COPIES * BLOCKS, 1).is_some());
+    assert!(cache.get(1, 1).is_none());
     // Weights that the ledger may have pruned are not served from the cache.
     let blocks = COPIES * BLOCKS + BLOCKS_MAX;
-    assert_eq!(kept.of(&view, COPIES * BLOCKS, 1, blocks).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, COPIES * BLOCKS, 1, blocks).unwrap(), 0);
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::Registry;
-use raftpool_api::{About, CoinParts, TokenIssuer};
+use raftpool_api::{CoinDeps, PoolMetadata, TokenIssuer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{Settings, Share};
 use raftpool_ledger::testing;
@@ -12,15 +12,15 @@ use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, PASSWORD};
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 use crate::incentives::{rules, set_rules};
-use crate::notices::confirmed;
+use crate::notifications::add_confirmed;
 use crate::support::{ALICE, NETWORK_DIFFICULTY, TestControl, TestIssuer, TestPool, decimal};
 
 const MONERO: CoinId = testing::SAMPLE_COIN;
 const MONA: &str = "4BMona";
-const OF_XELIS: &str = "/api/v1/account";
-const OF_MONERO: &str = "/api/v1/coins/monero/account";
+const XELIS_ACCOUNT: &str = "/api/v1/account";
+const MONERO_ACCOUNT: &str = "/api/v1/coins/monero/account";
 /// 0.6 XMR, of which the pool keeps 1%.
 const REWARD_ATOMIC: u64 = 600_000_000_000;
 
@@ -57,16 +57,17 @@ fn signature_of(text: &str) -> String {
 
 /// Creates a pool with both coins, and the account `farm`, which tracks [`ALICE`] and owns
 /// [`MONA`].
-async fn begin() -> Result<(TestPool, Browser)> {
-    let monero = CoinParts {
+async fn setup() -> Result<(TestPool, Browser)> {
+    let monero = CoinDeps {
         id: MONERO,
-        live: Arc::new(TestFacts::default()),
+        live: Arc::new(TestNodeInfo::default()),
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(MoneroIssuer(TestIssuer::second())),
-        about: About::default(),
+        about: PoolMetadata::default(),
         registry: Registry::new(),
     };
-    let pool = TestPool::supporting(monero, |config| config.request_timeout_ms = 60_000).await?;
+    let pool =
+        TestPool::with_supported_coin(monero, |config| config.request_timeout_ms = 60_000).await?;
     pool.propose(testing::add_coin(testing::sample_coin(), testing::sample_coin_settings()))?;
     pool.in_coin(MONERO, || {
         let share =
@@ -77,8 +78,8 @@ async fn begin() -> Result<(TestPool, Browser)> {
     })?;
     let farm = pool.register("farm").await?;
     farm.follow(ALICE).await?;
-    assert_eq!(read(&farm, OF_MONERO, "").await?["coins"], json!(["xelis"]));
-    let ownership = format!("{OF_MONERO}/addresses/{MONA}/ownership");
+    assert_eq!(read(&farm, MONERO_ACCOUNT, "").await?["coins"], json!(["xelis"]));
+    let ownership = format!("{MONERO_ACCOUNT}/addresses/{MONA}/ownership");
     let signed = sign(&farm, "own").await?;
     farm.put(&ownership, signed).await?.expect(204)?;
     Ok((pool, farm))
@@ -87,7 +88,7 @@ async fn begin() -> Result<(TestPool, Browser)> {
 /// Returns a signed challenge for [`MONA`].
 async fn sign(browser: &Browser, purpose: &str) -> Result<Value> {
     let body = json!({"purpose": purpose, "name": "farm", "address": MONA});
-    let challenge = browser.post(&format!("{OF_MONERO}/challenge"), body).await?;
+    let challenge = browser.post(&format!("{MONERO_ACCOUNT}/challenge"), body).await?;
     let text = challenge.text("text")?;
     Ok(json!({"text": text, "signature": signature_of(&text)}))
 }
@@ -104,14 +105,14 @@ async fn list(browser: &Browser, account: &str, rest: &str, field: &str) -> Resu
 }
 
 #[tokio::test]
-async fn a_session_a_token_and_a_link_show_each_coin_under_its_prefix() -> Result<()> {
-    let (_pool, farm) = &begin().await?;
+async fn sessions_tokens_and_links_see_each_coin_under_its_prefix() -> Result<()> {
+    let (_pool, farm) = &setup().await?;
     let group = json!({"name": "All", "prefixes": [{"text": "*"}]});
-    let made = farm.post(&format!("{OF_MONERO}/groups"), group).await?;
-    made.expect(201)?;
+    let created = farm.post(&format!("{MONERO_ACCOUNT}/groups"), group).await?;
+    created.expect(201)?;
     for reader in [farm.clone(), farm.token(true).await?, farm.link().await?] {
         for (account, address, workers) in
-            [(OF_XELIS, ALICE, vec!["attic", "garage"]), (OF_MONERO, MONA, vec!["cpu"])]
+            [(XELIS_ACCOUNT, ALICE, vec!["attic", "garage"]), (MONERO_ACCOUNT, MONA, vec!["cpu"])]
         {
             let profile = read(&reader, account, "").await?;
             assert_eq!(profile["coins"], json!(["xelis", "monero"]));
@@ -125,15 +126,15 @@ async fn a_session_a_token_and_a_link_show_each_coin_under_its_prefix() -> Resul
             assert_eq!(groups["items"][0]["figures"]["workers"]["active"], workers.len());
         }
     }
-    let of_other_coin = format!("{OF_MONERO}/addresses/{ALICE}");
-    farm.put(&of_other_coin, Value::Null).await?.expect(400)?;
+    let wrong_coin_path = format!("{MONERO_ACCOUNT}/addresses/{ALICE}");
+    farm.put(&wrong_coin_path, Value::Null).await?.expect(400)?;
     Ok(())
 }
 
 #[tokio::test]
-async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Result<()> {
-    let (pool, farm) = &begin().await?;
-    confirmed(pool, farm, "mail", "farm@example.org").await?;
+async fn earnings_payouts_and_notifications_are_separate_per_coin() -> Result<()> {
+    let (pool, farm) = &setup().await?;
+    add_confirmed(pool, farm, "mail", "farm@example.org").await?;
     pool.confirm(2)?;
     pool.in_coin(MONERO, || {
         pool.pay(1, &[(MONA, 500_000_001_000)])?;
@@ -141,16 +142,16 @@ async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Resu
     })?;
     pool.propose(testing::sweep())?;
 
-    let earned = list(farm, OF_MONERO, "/earnings", "earned_atomic").await?;
+    let earned = list(farm, MONERO_ACCOUNT, "/earnings", "earned_atomic").await?;
     assert_eq!(earned[0], "594000000000");
-    let earned = list(farm, OF_XELIS, "/earnings", "earned_atomic").await?;
+    let earned = list(farm, XELIS_ACCOUNT, "/earnings", "earned_atomic").await?;
     assert!((1..2_000_000).contains(&decimal(&earned[0])?), "{earned}");
-    let paid = list(farm, OF_XELIS, "/payouts", "transfer_atomic").await?;
+    let paid = list(farm, XELIS_ACCOUNT, "/payouts", "transfer_atomic").await?;
     assert_eq!(paid, json!(["99000", "399000"]));
-    let paid = list(farm, OF_MONERO, "/payouts", "transfer_atomic").await?;
+    let paid = list(farm, MONERO_ACCOUNT, "/payouts", "transfer_atomic").await?;
     assert_eq!(paid, json!(["500000000000"]));
 
-    for account in [OF_XELIS, OF_MONERO] {
+    for account in [XELIS_ACCOUNT, MONERO_ACCOUNT] {
         let history = read(farm, account, "/notices").await?;
         let rows = history["items"].as_array().context("a list")?.iter();
         let paid = rows.filter(|row| row["kind"] == "payout_sent");
@@ -161,17 +162,17 @@ async fn earnings_payouts_and_notifications_of_two_coins_are_not_added() -> Resu
 }
 
 #[tokio::test]
-async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() -> Result<()> {
-    let (pool, farm) = &begin().await?;
+async fn referral_code_has_a_payee_per_coin_and_both_are_exported() -> Result<()> {
+    let (pool, farm) = &setup().await?;
     set_rules(pool, Some(rules()))?;
     let settings = Settings { incentives: Some(rules().into()), ..testing::sample_coin_settings() };
     pool.in_coin(MONERO, || pool.propose(testing::change_settings(settings)))?;
-    for (account, payee) in [(OF_XELIS, ALICE), (OF_MONERO, MONA)] {
+    for (account, payee) in [(XELIS_ACCOUNT, ALICE), (MONERO_ACCOUNT, MONA)] {
         let path = format!("{account}/referrer");
         farm.put(&path, json!({"payee": payee})).await?.expect(200)?;
     }
     // The first payee in Monero needs a signature of the payee in XELIS.
-    for (account, is_here, status) in [(OF_MONERO, false, 404), (OF_XELIS, true, 200)] {
+    for (account, is_here, status) in [(MONERO_ACCOUNT, false, 404), (XELIS_ACCOUNT, true, 200)] {
         let referrer = &read(farm, account, "/incentives").await?["referrer"];
         let unsigned = json!([{"payee": MONA, "signer": ALICE, "can_sign_here": is_here}]);
         assert_eq!(referrer["unsigned_payees"], unsigned);
@@ -185,11 +186,11 @@ async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() ->
         }
     }
     let renamed = json!({"workers": [{"address": MONA, "worker": "cpu"}], "private_name": "Desk"});
-    let workers = format!("{OF_MONERO}/workers");
+    let workers = format!("{MONERO_ACCOUNT}/workers");
     farm.patch(&workers, renamed).await?.expect(204)?;
 
-    let export = read(farm, OF_XELIS, "/export").await?;
-    assert_eq!(read(farm, OF_MONERO, "/export").await?, export);
+    let export = read(farm, XELIS_ACCOUNT, "/export").await?;
+    assert_eq!(read(farm, MONERO_ACCOUNT, "/export").await?, export);
     let (xelis, monero) = (&export["incentives"], &export["other_coins"][0]);
     assert_eq!(export["account"]["addresses"][0]["address"], ALICE);
     assert_eq!(export["groups"]["workers"][0]["private_name"], "Desk");
@@ -205,25 +206,24 @@ async fn one_referral_code_has_a_payee_in_each_coin_and_the_export_has_both() ->
 }
 
 #[tokio::test]
-async fn the_wallet_of_another_coin_resets_the_password_and_deletion_covers_that_coin() -> Result<()>
-{
-    let (pool, farm) = &begin().await?;
-    let stranger = pool.browser();
-    let mut wallet = sign(&stranger, "reset").await?;
+async fn password_reset_and_deletion_cover_the_second_coin() -> Result<()> {
+    let (pool, farm) = &setup().await?;
+    let unauthenticated = pool.browser();
+    let mut wallet = sign(&unauthenticated, "reset").await?;
     wallet["name"] = "farm".into();
     wallet["address"] = MONA.into();
-    let (path, password) = (format!("{OF_MONERO}/reset"), "seven geese climb slowly");
+    let (path, password) = (format!("{MONERO_ACCOUNT}/reset"), "seven geese climb slowly");
     let body = json!({"password": password, "wallet": wallet});
     let mut forged = body.clone();
     forged["wallet"]["signature"] = "SigV2other".into();
-    assert_eq!(stranger.post(&path, forged).await?.code(), "signature_wrong");
-    stranger.post(&path, body).await?.expect(204)?;
-    farm.get(OF_XELIS).await?.expect(401)?;
+    assert_eq!(unauthenticated.post(&path, forged).await?.code(), "signature_wrong");
+    unauthenticated.post(&path, body).await?.expect(204)?;
+    farm.get(XELIS_ACCOUNT).await?.expect(401)?;
     farm.log_in("farm", PASSWORD).await?.expect(401)?;
     farm.log_in("farm", password).await?.expect(201)?;
 
-    farm.delete(OF_XELIS).await?.expect(204)?;
-    farm.get(OF_MONERO).await?.expect(401)?;
+    farm.delete(XELIS_ACCOUNT).await?.expect(204)?;
+    farm.get(MONERO_ACCOUNT).await?.expect(401)?;
     let state = pool.cluster.state();
     assert!(LedgerView::new(&state).owning_user(MONA)?.is_none());
     Ok(())

@@ -1,9 +1,9 @@
 //! Account tests over HTTP, on one node and on two nodes that share a ledger.
 
 mod addresses;
-mod doors;
+mod authorization;
 mod factors;
-mod life;
+mod lifecycle;
 mod passkeys;
 mod reset;
 mod securing;
@@ -36,14 +36,14 @@ fn path(rest: &str) -> String {
 }
 
 /// Creates a pool and a browser that has just registered [`NAME`].
-async fn begin() -> Result<(TestPool, Browser)> {
+async fn setup() -> Result<(TestPool, Browser)> {
     let pool = TestPool::with_accounts().await?;
     let browser = pool.register(NAME).await?;
     Ok((pool, browser))
 }
 
 async fn other_node(pool: &TestPool) -> Result<TestPool> {
-    pool.beside(keys(), |_| {}, |cluster| cluster).await
+    pool.add_node(keys(), |_| {}, |cluster| cluster).await
 }
 
 async fn security(browser: &Browser) -> Result<Value> {
@@ -66,12 +66,12 @@ impl Phone {
     async fn set_up(pool: &TestPool, browser: &Browser) -> Result<Self> {
         let text = browser.post(&path("totp"), Value::Null).await?.text("secret")?;
         let mut phone = Self {
-            secret: totp::secret_of(&text).context("a secret")?,
+            secret: totp::decode_secret(&text).context("a secret")?,
             recovery_codes: Vec::new(),
         };
         let body = json!({"secret": text, "code": phone.code(pool)});
-        let mut made = browser.put(&path("totp"), body).await?.expect(201)?;
-        phone.recovery_codes = serde_json::from_value(made["recovery_codes"].take())?;
+        let mut created = browser.put(&path("totp"), body).await?.expect(201)?;
+        phone.recovery_codes = serde_json::from_value(created["recovery_codes"].take())?;
         pool.clock.advance(totp::STEP_MS);
         Ok(phone)
     }
@@ -83,56 +83,56 @@ impl Phone {
 
 /// Sends a request to another node and runs `meanwhile` after it has passed that node's checks, but
 /// before its command reaches the log.
-async fn overtaken(
+async fn race_with(
     pool: &TestPool,
     browser: &Browser,
     request: impl AsyncFnOnce(Browser) -> Result<Reply>,
     meanwhile: impl Future<Output = Result<Value>>,
 ) -> Result<Reply> {
-    let slow = Arc::new(Slow {
-        books: pool.cluster.clone(),
+    let pausing = Arc::new(PausingCluster {
+        inner: pool.cluster.clone(),
         proposed: Notify::new(),
-        go_on: Notify::new(),
+        resume: Notify::new(),
     });
-    let node = pool.beside(keys(), |_| {}, |_| slow.clone()).await?;
+    let node = pool.add_node(keys(), |_| {}, |_| pausing.clone()).await?;
     let mut request = std::pin::pin!(request(browser.moved_to(node.server.local_addr())));
     tokio::select! {
         early = &mut request => anyhow::bail!("nothing was proposed: {early:?}"),
-        () = slow.proposed.notified() => {}
+        () = pausing.proposed.notified() => {}
     }
     meanwhile.await?;
-    slow.go_on.notify_one();
+    pausing.resume.notify_one();
     request.await
 }
 
-struct Slow {
-    books: Arc<MemoryCluster>,
+struct PausingCluster {
+    inner: Arc<MemoryCluster>,
     proposed: Notify,
-    go_on: Notify,
+    resume: Notify,
 }
 
-impl Cluster for Slow {
+impl Cluster for PausingCluster {
     fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
         Box::pin(async move {
             self.proposed.notify_one();
-            self.go_on.notified().await;
-            self.books.propose(command).await
+            self.resume.notified().await;
+            self.inner.propose(command).await
         })
     }
 
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.books.read(query)
+        self.inner.read(query)
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.books.linearize()
+        self.inner.linearize()
     }
 
     fn leadership(&self) -> Leadership {
-        self.books.leadership()
+        self.inner.leadership()
     }
 
     fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.books.watch()
+        self.inner.watch()
     }
 }

@@ -14,7 +14,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::net::UnixStream;
 
-use crate::socket::{AdminSocket, parts};
+use crate::socket::{AdminSocket, admin_deps};
 use crate::support::{ALICE, BOB, TestPool};
 
 /// An admin socket for a test pool's ledger.
@@ -35,12 +35,17 @@ impl TestAdmin {
     }
 
     /// Posts a request, and checks that it fails with `status` and changes nothing.
-    async fn refused(&self, path: &str, body: &Value, status: u16) -> anyhow::Result<Value> {
+    async fn expect_rejection(
+        &self,
+        path: &str,
+        body: &Value,
+        status: u16,
+    ) -> anyhow::Result<Value> {
         let before = self.settings_and_pause()?;
-        let (found, answer) = self.socket.ask(Method::POST, path, Some(body)).await?;
-        ensure!(found == status, "{path} {body}: {found} {answer}");
+        let (found, response) = self.socket.request(Method::POST, path, Some(body)).await?;
+        ensure!(found == status, "{path} {body}: {found} {response}");
         ensure!(before == self.settings_and_pause()?, "{path}: changed though refused");
-        Ok(answer)
+        Ok(response)
     }
 
     fn settings_and_pause(&self) -> anyhow::Result<String> {
@@ -117,7 +122,7 @@ async fn payouts_are_paused_and_resumed() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn an_unsigned_payout_is_released_once_and_repeating_it_is_harmless() -> anyhow::Result<()> {
+async fn releasing_unsigned_payout_is_idempotent() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     reserve(&pool)?;
     let admin = TestAdmin::over(pool).await?;
@@ -129,31 +134,31 @@ async fn an_unsigned_payout_is_released_once_and_repeating_it_is_harmless() -> a
 
     let named = json!({"author": "otto", "reason": "again", "payout_id": 1});
     admin.socket.post("/admin/v1/payouts/release", &named).await?;
-    let nothing = admin.refused("/admin/v1/payouts/release", &request("x"), 409).await?;
+    let nothing = admin.expect_rejection("/admin/v1/payouts/release", &request("x"), 409).await?;
     assert_eq!(nothing["code"], json!("overtaken"));
     assert_eq!(nothing["detail"], json!("there is no open payout"));
     Ok(())
 }
 
 #[tokio::test]
-async fn a_signed_or_unknown_payout_is_not_released() -> anyhow::Result<()> {
+async fn signed_or_unknown_payout_is_not_released() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let answer = admin.refused("/admin/v1/payouts/release", &request("x"), 409).await?;
-    assert_eq!(answer["code"], json!("refused"));
+    let response = admin.expect_rejection("/admin/v1/payouts/release", &request("x"), 409).await?;
+    assert_eq!(response["code"], json!("refused"));
     assert_eq!(
-        answer["detail"],
+        response["detail"],
         json!("payout 2 has a signed transaction that may have been sent")
     );
-    for (id, words) in [(1, "payout 1 is not open"), (7, "payout 7 is not open")] {
+    for (id, expected_detail) in [(1, "payout 1 is not open"), (7, "payout 7 is not open")] {
         let body = json!({"author": "otto", "reason": "x", "payout_id": id});
-        let answer = admin.refused("/admin/v1/payouts/release", &body, 409).await?;
-        assert_eq!(answer["detail"], json!(words));
+        let response = admin.expect_rejection("/admin/v1/payouts/release", &body, 409).await?;
+        assert_eq!(response["detail"], json!(expected_detail));
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_release_carries_the_term_it_was_asked_in() -> anyhow::Result<()> {
+async fn release_carries_the_current_term() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     reserve(&pool)?;
     let admin = TestAdmin::over(pool).await?;
@@ -172,13 +177,13 @@ async fn a_release_carries_the_term_it_was_asked_in() -> anyhow::Result<()> {
 #[tokio::test]
 async fn settings_are_changed_as_a_whole_and_shown() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let present = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
-    let mut wanted = present.clone();
+    let current = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
+    let mut wanted = current.clone();
     wanted["pplns_fee_bps"] = json!(250);
     wanted["schemes"] = json!(["pplns"]);
     wanted["payout_threshold_atomic"] = json!("77000");
     let body =
-        json!({"author": "otto", "reason": "dearer", "settings": wanted, "replaces": present});
+        json!({"author": "otto", "reason": "dearer", "settings": wanted, "replaces": current});
     let changed = admin.socket.post("/admin/v1/settings", &body).await?;
     assert_eq!(changed["change"], json!("settings_changed"));
     let shown = admin.socket.get("/admin/v1/settings").await?;
@@ -190,16 +195,16 @@ async fn settings_are_changed_as_a_whole_and_shown() -> anyhow::Result<()> {
     );
 
     // Repeating the request fails, because the settings it replaces are no longer current.
-    let answer = admin.refused("/admin/v1/settings", &body, 409).await?;
-    assert_eq!(answer["code"], json!("overtaken"));
+    let response = admin.expect_rejection("/admin/v1/settings", &body, 409).await?;
+    assert_eq!(response["code"], json!("overtaken"));
     Ok(())
 }
 
 #[tokio::test]
-async fn settings_the_ledger_does_not_take_are_refused_in_its_words() -> anyhow::Result<()> {
+async fn invalid_settings_are_rejected_with_the_ledger_message() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let present = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
-    for (field, value, status, words) in [
+    let current = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
+    for (field, value, status, expected_detail) in [
         ("pplns_fee_bps", json!(10_001), 409, "pplns_fee_bps: must be at most 10000 (100%)"),
         ("network", json!("mainnet"), 409, "network is devnet and cannot be changed to mainnet"),
         (
@@ -222,17 +227,17 @@ async fn settings_the_ledger_does_not_take_are_refused_in_its_words() -> anyhow:
             "payout_threshold_atomic: 18446744073709551616 is too large",
         ),
     ] {
-        let mut wanted = present.clone();
+        let mut wanted = current.clone();
         wanted[field] = value;
         let body = json!({"author": "otto", "reason": "x", "settings": wanted});
-        let answer = admin.refused("/admin/v1/settings", &body, status).await?;
-        assert_eq!(answer["detail"], json!(words), "{answer}");
+        let response = admin.expect_rejection("/admin/v1/settings", &body, status).await?;
+        assert_eq!(response["detail"], json!(expected_detail), "{response}");
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn settings_on_the_wire_hold_everything_the_ledger_has() -> anyhow::Result<()> {
+async fn settings_round_trip_through_json() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
     let state = admin.pool.cluster.state();
     let stored = LedgerView::new(&state).settings()?.context("settings")?;
@@ -243,12 +248,11 @@ async fn settings_on_the_wire_hold_everything_the_ledger_has() -> anyhow::Result
 }
 
 #[tokio::test]
-async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_proposed()
--> anyhow::Result<()> {
+async fn invalid_bodies_are_rejected_without_a_proposal() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
     let proposed = admin.pool.cluster.proposal_count();
     let long = "x".repeat(501);
-    for (body, words) in [
+    for (body, expected_detail) in [
         (json!({"reason": "x"}), "author"),
         (json!({"author": "otto"}), "reason"),
         (json!({"author": " ", "reason": "x"}), "author: must not be empty"),
@@ -263,19 +267,19 @@ async fn bodies_that_are_not_what_is_asked_for_are_refused_and_nothing_is_propos
         (json!([1]), "invalid"),
         (json!({"author": "otto", "reason": "x".repeat(70_000)}), ""),
     ] {
-        let answer = admin.refused("/admin/v1/payouts/pause", &body, 400).await?;
-        assert_eq!(answer["code"], json!("bad_body"));
-        let detail = answer["detail"].as_str().unwrap_or_default();
-        assert!(detail.contains(words), "`{detail}` has no `{words}`");
+        let response = admin.expect_rejection("/admin/v1/payouts/pause", &body, 400).await?;
+        assert_eq!(response["code"], json!("bad_body"));
+        let detail = response["detail"].as_str().unwrap_or_default();
+        assert!(detail.contains(expected_detail), "`{detail}` has no `{expected_detail}`");
     }
-    let empty = admin.socket.ask(Method::POST, "/admin/v1/payouts/pause", None).await?;
+    let empty = admin.socket.request(Method::POST, "/admin/v1/payouts/pause", None).await?;
     assert_eq!(empty.0, 400);
     assert_eq!(admin.pool.cluster.proposal_count(), proposed);
     Ok(())
 }
 
 #[tokio::test]
-async fn other_paths_and_methods_are_refused() -> anyhow::Result<()> {
+async fn unknown_paths_and_methods_are_rejected() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
     for (method, path, status) in [
         (Method::GET, "/admin/v1/payouts/pause", 405),
@@ -285,8 +289,8 @@ async fn other_paths_and_methods_are_refused() -> anyhow::Result<()> {
         (Method::GET, "/", 404),
         (Method::GET, "/admin/v1/status?x=1", 400),
     ] {
-        let (found, answer) = admin.socket.ask(method.clone(), path, None).await?;
-        assert_eq!(found, status, "{method} {path}: {answer}");
+        let (found, response) = admin.socket.request(method.clone(), path, None).await?;
+        assert_eq!(found, status, "{method} {path}: {response}");
     }
     // The public listener does not serve admin routes.
     admin.pool.problem("/admin/v1/status", 404).await?;
@@ -294,20 +298,23 @@ async fn other_paths_and_methods_are_refused() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn an_answer_says_what_is_known_of_a_change_that_was_not_confirmed() -> anyhow::Result<()> {
+async fn unconfirmed_change_reports_whether_it_may_take_effect() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
     let pause = "/admin/v1/payouts/pause";
-    for (fault, status, code, words) in [
+    for (fault, status, code, expected_detail) in [
         (Fault::NotAccepted, 503, "not_accepted", "nothing has changed"),
         (Fault::UnknownLost, 504, "outcome_unknown", "may or may not take effect"),
     ] {
         admin.pool.cluster.fail_next(1, fault);
-        let answer = admin.refused(pause, &request("x"), status).await?;
-        assert_eq!(answer["code"], json!(code));
-        assert!(answer["detail"].as_str().unwrap_or_default().contains(words), "{answer}");
+        let response = admin.expect_rejection(pause, &request("x"), status).await?;
+        assert_eq!(response["code"], json!(code));
+        assert!(
+            response["detail"].as_str().unwrap_or_default().contains(expected_detail),
+            "{response}"
+        );
     }
     admin.pool.cluster.fail_next(1, Fault::UnknownApplied);
-    let (status, _) = admin.socket.ask(Method::POST, pause, Some(&request("y"))).await?;
+    let (status, _) = admin.socket.request(Method::POST, pause, Some(&request("y"))).await?;
     assert_eq!(status, 504);
     let shown = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(shown["payouts_paused_reason"], json!("y"));
@@ -315,24 +322,23 @@ async fn an_answer_says_what_is_known_of_a_change_that_was_not_confirmed() -> an
 }
 
 #[tokio::test]
-async fn without_a_leader_the_status_says_so_and_nothing_is_taken_for_current() -> anyhow::Result<()>
-{
+async fn without_leader_status_is_stale_and_changes_are_not_accepted() -> anyhow::Result<()> {
     let admin = TestAdmin::filled().await?;
-    let present = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
+    let current = admin.socket.get("/admin/v1/settings").await?["settings"].clone();
     admin.pool.cluster.fail_linearize("no leader");
     let status = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(status["is_current"], json!(false));
-    let body = json!({"author": "otto", "reason": "x", "settings": present, "replaces": present});
+    let body = json!({"author": "otto", "reason": "x", "settings": current, "replaces": current});
     for (path, body) in [("/admin/v1/payouts/release", request("x")), ("/admin/v1/settings", body)]
     {
-        let answer = admin.refused(path, &body, 503).await?;
-        assert_eq!(answer["code"], json!("not_accepted"));
+        let response = admin.expect_rejection(path, &body, 503).await?;
+        assert_eq!(response["code"], json!("not_accepted"));
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn the_socket_is_private_and_gone_after_a_shutdown() -> anyhow::Result<()> {
+async fn socket_is_private_and_removed_on_shutdown() -> anyhow::Result<()> {
     let mut admin = TestAdmin::filled().await?;
     let found = std::fs::symlink_metadata(&admin.socket.path)?;
     assert!(found.file_type().is_socket());
@@ -345,17 +351,17 @@ async fn the_socket_is_private_and_gone_after_a_shutdown() -> anyhow::Result<()>
 }
 
 #[tokio::test]
-async fn a_stale_socket_is_replaced_and_a_living_one_is_not() -> anyhow::Result<()> {
+async fn stale_socket_is_replaced_but_live_one_is_not() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("admin.sock");
     // The standard library leaves the file behind, like a killed process.
     drop(std::os::unix::net::UnixListener::bind(&path)?);
     assert!(path.exists());
-    let server = AdminServer::start(&path, parts(&pool.cluster)).await?;
+    let server = AdminServer::start(&path, admin_deps(&pool.cluster)).await?;
     assert!(UnixStream::connect(&path).await.is_ok());
 
-    let second = AdminServer::start(&path, parts(&pool.cluster)).await;
+    let second = AdminServer::start(&path, admin_deps(&pool.cluster)).await;
     let error = second.err().context("two on one socket")?;
     assert!(matches!(error, AdminError::InUse(_)), "{error}");
     assert!(error.to_string().contains("stop it first"), "{error}");
@@ -365,21 +371,21 @@ async fn a_stale_socket_is_replaced_and_a_living_one_is_not() -> anyhow::Result<
 }
 
 #[tokio::test]
-async fn a_place_where_no_socket_can_be_is_an_error_that_says_why() -> anyhow::Result<()> {
+async fn unusable_socket_path_gives_descriptive_error() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let directory = tempfile::tempdir()?;
     let missing = directory.path().join("nowhere/admin.sock");
     let long = directory.path().join("x".repeat(120));
     let file = directory.path().join("file");
     std::fs::write(&file, "precious")?;
-    for (path, words) in
+    for (path, expected_detail) in
         [(&missing, "does not exist"), (&long, "is too long"), (&file, "is not a socket")]
     {
-        let error = AdminServer::start(path, parts(&pool.cluster))
+        let error = AdminServer::start(path, admin_deps(&pool.cluster))
             .await
             .err()
             .with_context(|| format!("started on {}", path.display()))?;
-        assert!(error.to_string().contains(words), "{error}");
+        assert!(error.to_string().contains(expected_detail), "{error}");
     }
     assert_eq!(std::fs::read_to_string(&file)?, "precious");
     Ok(())

@@ -43,7 +43,7 @@ fn exported(pool: &TestPool, archive: &MemoryArchive) -> Result<Vec<ExportRow>> 
 }
 
 #[tokio::test]
-async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() -> Result<()> {
+async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()> {
     let (first, archive) = (TestPool::with_accounts().await?, Arc::new(MemoryArchive::default()));
     first.confirm(2)?;
     for _ in 0..140 {
@@ -52,7 +52,7 @@ async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() ->
     }
     let wrap =
         |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
-    let pool = first.beside(keys(), |_| {}, wrap).await?;
+    let pool = first.add_node(keys(), |_| {}, wrap).await?;
     let before = (responses(&pool).await?, exported(&pool, &archive)?);
     let yearly = before.0.last().context("no responses")?;
     assert!(yearly.contains("\n2027-01-15,block_settled,2,"), "{yearly}");

@@ -33,16 +33,16 @@ impl TestAdmin {
 
     async fn lift(&self, body: &Value) -> anyhow::Result<(u16, Value)> {
         let path = "/admin/v1/bans/lift";
-        self.socket.ask(Method::POST, path, Some(body)).await
+        self.socket.request(Method::POST, path, Some(body)).await
     }
 
     /// Creates a ban, which lasts one minute unless the body has a duration.
-    async fn impose(&self, mut body: Value) -> anyhow::Result<(u16, Value)> {
+    async fn create_ban(&self, mut body: Value) -> anyhow::Result<(u16, Value)> {
         if body["duration_ms"].is_null() {
             body["duration_ms"] = json!(60_000);
         }
         let path = "/admin/v1/bans";
-        self.socket.ask(Method::POST, path, Some(&by_otto(body))).await
+        self.socket.request(Method::POST, path, Some(&by_otto(body))).await
     }
 
     fn ban(&self, miner: &str, worker: &str) -> anyhow::Result<()> {
@@ -62,7 +62,7 @@ fn lift_worker(miner: &str, worker: &str) -> Value {
 }
 
 #[tokio::test]
-async fn bans_of_all_nodes_and_of_this_one_are_listed() -> anyhow::Result<()> {
+async fn cluster_wide_and_local_bans_are_listed() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     let nothing = admin.list("").await?;
     ensure!(nothing["bans"] == json!([]), "{nothing}");
@@ -100,11 +100,11 @@ async fn bans_of_all_nodes_and_of_this_one_are_listed() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn half_a_cursor_is_rejected_and_the_missing_half_named() -> anyhow::Result<()> {
+async fn incomplete_cursor_error_names_missing_parameter() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    for (given, missing) in [("after_miner", "after_worker"), ("after_worker", "after_miner")] {
-        let path = format!("/admin/v1/bans?{given}=a");
-        let (status, problem) = admin.socket.ask(Method::GET, &path, None).await?;
+    for (present, missing) in [("after_miner", "after_worker"), ("after_worker", "after_miner")] {
+        let path = format!("/admin/v1/bans?{present}=a");
+        let (status, problem) = admin.socket.request(Method::GET, &path, None).await?;
         ensure!(status == 400, "{status} {problem}");
         ensure!(problem["parameter"] == missing, "{problem}");
     }
@@ -112,26 +112,26 @@ async fn half_a_cursor_is_rejected_and_the_missing_half_named() -> anyhow::Resul
 }
 
 #[tokio::test]
-async fn a_ban_is_lifted_once_with_author_and_reason() -> anyhow::Result<()> {
+async fn ban_is_lifted_once_with_author_and_reason() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     admin.ban(ALICE, "garage")?;
-    let (status, answer) = admin.lift(&lift_worker(ALICE, "garage")).await?;
-    ensure!(status == 200 && answer["change"] == json!("ban_lifted"), "{answer}");
+    let (status, response) = admin.lift(&lift_worker(ALICE, "garage")).await?;
+    ensure!(status == 200 && response["change"] == json!("ban_lifted"), "{response}");
     let state = admin.pool.cluster.state();
     let view = LedgerView::new(&state);
     ensure!(view.ban(ALICE, "garage", NOW_MS)?.is_none());
     let audit = view.audits(None, 1)?.pop().context("no audit")?;
     ensure!((&*audit.author, &*audit.reason) == ("otto", "a cable"), "{audit:?}");
 
-    let (status, answer) = admin.lift(&lift_worker(ALICE, "garage")).await?;
-    ensure!(status == 409, "{answer}");
-    let detail = answer["detail"].as_str().context("no detail")?;
+    let (status, response) = admin.lift(&lift_worker(ALICE, "garage")).await?;
+    ensure!(status == 409, "{response}");
+    let detail = response["detail"].as_str().context("no detail")?;
     ensure!(detail.contains("is not banned"), "{detail}");
     Ok(())
 }
 
 #[tokio::test]
-async fn what_only_this_node_refuses_is_lifted_here() -> anyhow::Result<()> {
+async fn local_bans_are_lifted_on_their_node() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     let ip: IpAddr = "2001:db8::".parse()?;
     let (reason, until_ms) = ("test".to_owned(), NOW_MS + 1_000);
@@ -148,8 +148,8 @@ async fn what_only_this_node_refuses_is_lifted_here() -> anyhow::Result<()> {
         (&json!({"author": "otto", "reason": "r", "ip": "nonsense"}), 400),
         (&json!({"author": "otto", "reason": "", "ip": "2001:db8::"}), 400),
     ] {
-        let (status, answer) = admin.lift(request).await?;
-        ensure!(status == wanted, "{request}: {status} {answer}");
+        let (status, response) = admin.lift(request).await?;
+        ensure!(status == wanted, "{request}: {status} {response}");
     }
     ensure!(admin.list("").await?["of_this_node"] == json!([]));
     Ok(())
@@ -160,9 +160,9 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
     let admin = TestAdmin::start().await?;
     let balance = format!("/admin/v1/miners/{ALICE}");
     let before = admin.socket.get(&balance).await?["balance_atomic"].take();
-    let (_, address) = admin.impose(json!({"address": "XET:ALICE", "worker": "*"})).await?;
+    let (_, address) = admin.create_ban(json!({"address": "XET:ALICE", "worker": "*"})).await?;
     assert_eq!(address["change"], "address_banned", "{address}");
-    let (_, network) = admin.impose(json!({"network": "::ffff:203.0.113.7/120"})).await?;
+    let (_, network) = admin.create_ban(json!({"network": "::ffff:203.0.113.7/120"})).await?;
     assert_eq!(network["target"], "203.0.113.0/24", "{network}");
 
     let all = admin.list("").await?;
@@ -176,9 +176,9 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
     assert_eq!(admin.pool.json(&public).await?["state"], "banned");
     assert_eq!(admin.socket.get(&balance).await?["balance_atomic"], before);
 
-    let (status, answer) = admin.lift(&lift_worker(ALICE, "attic")).await?;
+    let (status, response) = admin.lift(&lift_worker(ALICE, "attic")).await?;
     assert_eq!(status, 409);
-    assert!(answer.to_string().contains("ban on the address"), "{answer}");
+    assert!(response.to_string().contains("ban on the address"), "{response}");
     for body in [json!({"miner": ALICE}), json!({"network": "203.0.113.9/24"})] {
         let body = by_otto(body);
         assert_eq!(admin.lift(&body).await?.0, 200);
@@ -189,9 +189,9 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
 }
 
 #[tokio::test]
-async fn a_doubtful_ban_gives_a_warning_and_an_invalid_one_the_cause() -> anyhow::Result<()> {
+async fn suspicious_ban_warns_and_invalid_ban_is_rejected() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    let (_, known) = admin.impose(json!({"address": ALICE, "worker": "attic"})).await?;
+    let (_, known) = admin.create_ban(json!({"address": ALICE, "worker": "attic"})).await?;
     assert_eq!(known["change"], "worker_banned");
     assert!(known["warning"].is_null(), "{known}");
     let shorter = json!({"address": ALICE, "worker": "attic", "duration_ms": 1_000});
@@ -204,15 +204,15 @@ async fn a_doubtful_ban_gives_a_warning_and_an_invalid_one_the_cause() -> anyhow
         (json!({"address": BOB, "network": "::1"}), 400, "either"),
         (json!({"address": BOB, "duration_ms": 0}), 400, "one year"),
     ] {
-        let (found, answer) = admin.impose(body).await?;
-        assert_eq!(found, status, "{answer}");
-        assert!(answer.to_string().contains(text), "{answer}");
+        let (found, response) = admin.create_ban(body).await?;
+        assert_eq!(found, status, "{response}");
+        assert!(response.to_string().contains(text), "{response}");
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn workers_of_the_ledger_and_of_the_nodes_are_merged_page_by_page() -> anyhow::Result<()> {
+async fn ledger_and_connected_workers_are_merged_across_pages() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     let source = WorkerSource { node_id: 2, ip: "203.0.113.7".into(), connections: 1 };
     let connected = ["attic", "cellar"].map(|name| (name.to_owned(), vec![source.clone()]));

@@ -7,7 +7,7 @@ use raftpool_ledger::testing::finalize_version;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::contract::check_answer;
+use crate::contract::check_response;
 use crate::socket::{AdminSocket, by_otto};
 use crate::support::TestPool;
 
@@ -24,13 +24,13 @@ async fn start() -> anyhow::Result<(TestPool, AdminSocket)> {
 #[tokio::test]
 async fn the_configured_name_applies_unless_the_branding_has_one() -> anyhow::Result<()> {
     let (pool, socket) = start().await?;
-    for (given, wanted) in [("", "Test pool"), (" Acme ", "Acme"), (" ", "Test pool")] {
-        socket.post(ADMIN, &by_otto(json!({"name": given}))).await?;
-        assert_eq!(pool.json(PUBLIC).await?["name"], wanted);
+    for (input, expected) in [("", "Test pool"), (" Acme ", "Acme"), (" ", "Test pool")] {
+        socket.post(ADMIN, &by_otto(json!({"name": input}))).await?;
+        assert_eq!(pool.json(PUBLIC).await?["name"], expected);
         let page = pool.get("/blocks").await?.text().await?;
-        assert!(page.contains(&format!("<title>{wanted}</title>")), "{page}");
+        assert!(page.contains(&format!("<title>{expected}</title>")), "{page}");
         let connect: Value = pool.get("/api/v1/connect").await?.json().await?;
-        assert_eq!(connect["pool_name"], wanted);
+        assert_eq!(connect["pool_name"], expected);
     }
     Ok(())
 }
@@ -55,7 +55,7 @@ async fn markup_in_the_branding_stays_text_in_the_page() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn input_is_accepted_as_people_type_it() -> anyhow::Result<()> {
+async fn branding_input_is_normalized() -> anyhow::Result<()> {
     let (pool, socket) = start().await?;
     let links = ["chat.example/@acme", "help@acme.example", " HTTPS://a.example/B "];
     let change = json!({
@@ -66,7 +66,7 @@ async fn input_is_accepted_as_people_type_it() -> anyhow::Result<()> {
     });
     socket.post(ADMIN, &by_otto(change)).await?;
     let shown = pool.json(PUBLIC).await?;
-    check_answer("get", PUBLIC, 200, &shown)?;
+    check_response("get", PUBLIC, 200, &shown)?;
     assert_eq!(shown["palette"]["light"]["accent"], "#0033cc");
     assert_eq!(shown["announcement"], "\u{26a0} Maintenance");
     assert_eq!(shown["links"][0]["url"], "https://chat.example/@acme");
@@ -77,7 +77,7 @@ async fn input_is_accepted_as_people_type_it() -> anyhow::Result<()> {
     assert_eq!(terms["lines"], json!(["One.", "", " Two."]));
 
     let link = json!({"links": [{"label": "a", "url": "JavaScript:alert(1)"}]});
-    let (status, problem) = socket.ask(Method::POST, ADMIN, Some(&by_otto(link))).await?;
+    let (status, problem) = socket.request(Method::POST, ADMIN, Some(&by_otto(link))).await?;
     assert_eq!(status, 409, "{problem}");
     Ok(())
 }
@@ -115,7 +115,7 @@ async fn nothing_is_proposed_before_the_upgrade_is_finalized() -> anyhow::Result
     let socket = AdminSocket::over(&pool.cluster).await?;
     let before = pool.cluster.proposal_count();
     let change = by_otto(json!({"name": "Acme"}));
-    let (_, problem) = socket.ask(Method::POST, ADMIN, Some(&change)).await?;
+    let (_, problem) = socket.request(Method::POST, ADMIN, Some(&change)).await?;
     assert_eq!(problem["code"], "not_finalized");
     assert_eq!(pool.cluster.proposal_count(), before);
     Ok(())

@@ -10,7 +10,7 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
 
-use crate::contract::check_answer;
+use crate::contract::check_response;
 use crate::support::TestPool;
 
 pub const PASSWORD: &str = "plum kettle drifts north";
@@ -88,9 +88,9 @@ impl Browser {
     }
 
     /// Returns a client with this bearer token and no cookie.
-    pub fn bearing(&self, secret: &str) -> Self {
-        let program = Self::at(self.address).with("sec-fetch-site", "");
-        program.with("authorization", &format!("Bearer {secret}"))
+    pub fn with_bearer(&self, secret: &str) -> Self {
+        let client = Self::at(self.address).with("sec-fetch-site", "");
+        client.with("authorization", &format!("Bearer {secret}"))
     }
 
     /// Returns the cookie as `name=value`.
@@ -100,27 +100,27 @@ impl Browser {
     }
 
     pub async fn get(&self, path: &str) -> Result<Reply> {
-        self.ask(Method::GET, path, Value::Null).await
+        self.request(Method::GET, path, Value::Null).await
     }
 
     pub async fn post(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::POST, path, body).await
+        self.request(Method::POST, path, body).await
     }
 
     pub async fn put(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::PUT, path, body).await
+        self.request(Method::PUT, path, body).await
     }
 
     pub async fn patch(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::PATCH, path, body).await
+        self.request(Method::PATCH, path, body).await
     }
 
     pub async fn delete(&self, path: &str) -> Result<Reply> {
-        self.ask(Method::DELETE, path, Value::Null).await
+        self.request(Method::DELETE, path, Value::Null).await
     }
 
     /// Sends a request. A null `body` is omitted.
-    pub async fn ask(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
+    pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
         let url = format!("http://{}{path}", self.address);
         let mut request = self.http.request(method.clone(), url);
         for (name, value) in &self.headers {
@@ -141,7 +141,7 @@ impl Browser {
         }
         let text = response.text().await?;
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
-        check_answer(method.as_str(), path, status, &body)?;
+        check_response(method.as_str(), path, status, &body)?;
         Ok(Reply { status, body, headers })
     }
 
@@ -170,14 +170,14 @@ impl Browser {
 
     pub async fn token(&self, is_read_only: bool) -> Result<Self> {
         let body = json!({"label": "script", "is_read_only": is_read_only});
-        let made = self.post("/api/v1/account/tokens", body).await?;
-        Ok(self.bearing(&made.text("secret")?))
+        let created = self.post("/api/v1/account/tokens", body).await?;
+        Ok(self.with_bearer(&created.text("secret")?))
     }
 
     pub async fn link(&self) -> Result<Self> {
         let body = json!({"label": "landlord"});
-        let made = self.post("/api/v1/account/links", body).await?;
-        Ok(self.bearing(&made.text("secret")?))
+        let created = self.post("/api/v1/account/links", body).await?;
+        Ok(self.with_bearer(&created.text("secret")?))
     }
 }
 

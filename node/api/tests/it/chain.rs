@@ -27,7 +27,7 @@ impl TestAdmin {
     async fn acknowledge(&self, hash: &str, reason: &str) -> anyhow::Result<(u16, Value)> {
         let path = "/admin/v1/blocks/acknowledge";
         let body = json!({"author": "otto", "reason": reason, "hash": hash});
-        self.socket.ask(Method::POST, path, Some(&body)).await
+        self.socket.request(Method::POST, path, Some(&body)).await
     }
 }
 
@@ -55,7 +55,7 @@ fn report(pool: &TestPool, number: u8) -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn the_average_of_the_networks_fees_follows_from_what_is_shown() -> anyhow::Result<()> {
+async fn network_fee_average_matches_listed_samples() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let nothing = pool.json("/api/v1/network/fees").await?;
@@ -64,8 +64,8 @@ async fn the_average_of_the_networks_fees_follows_from_what_is_shown() -> anyhow
     assert_eq!(nothing["last_topoheight"], Value::Null);
 
     let sums = [200, 210, 190, 0, 205, 195, 220, 1_000_000, 180, 207];
-    for (place, fees_atomic) in (0..).zip(sums) {
-        publish(&pool, 10 * place, fees_atomic)?;
+    for (index, fees_atomic) in (0..).zip(sums) {
+        publish(&pool, 10 * index, fees_atomic)?;
     }
     let body = pool.json("/api/v1/network/fees").await?;
     assert_eq!(body["average_fees_atomic"], "20");
@@ -132,8 +132,7 @@ async fn stray_blocks_are_shown_to_operators_until_they_are_acknowledged() -> an
 }
 
 #[tokio::test]
-async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amount()
--> anyhow::Result<()> {
+async fn block_is_confirmed_when_daemon_and_operator_agree_on_amount() -> anyhow::Result<()> {
     const AMOUNT: u64 = 6_000_000_000;
     let admin = TestAdmin::start().await?;
     admin.pool.record_block(0xcc)?;
@@ -141,7 +140,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
         let path = "/admin/v1/blocks/confirm";
         let body = json!({"author": "otto", "reason": "in the explorer", "hash": hash,
             "amount_atomic": amount_atomic.to_string()});
-        admin.socket.ask(Method::POST, path, Some(&body)).await
+        admin.socket.request(Method::POST, path, Some(&body)).await
     };
     let (early, unknown) = confirm(&"00".repeat(32), AMOUNT).await?;
     assert_eq!((early, &unknown["code"]), (409, &json!("block_not_confirmed")));
@@ -163,7 +162,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
 }
 
 #[tokio::test]
-async fn an_acknowledgement_that_means_nothing_is_refused() -> anyhow::Result<()> {
+async fn invalid_acknowledgement_is_rejected() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     let (status, body) = admin.acknowledge(&"aa".repeat(32), "what is it").await?;
     assert_eq!(status, 409, "{body}");
@@ -179,7 +178,7 @@ async fn an_acknowledgement_that_means_nothing_is_refused() -> anyhow::Result<()
 }
 
 #[tokio::test]
-async fn effort_and_luck_are_told_for_each_block_and_for_the_newest() -> anyhow::Result<()> {
+async fn effort_and_luck_are_reported_per_block_and_as_averages() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let empty = pool.json("/api/v1/pool/effort").await?;
@@ -197,12 +196,12 @@ async fn effort_and_luck_are_told_for_each_block_and_for_the_newest() -> anyhow:
     // A block's outcome does not change its effort.
     pool.orphan_block(12)?;
     let blocks = pool.json("/api/v1/blocks?limit=12").await?;
-    let told = |place: usize| {
-        let block = &blocks["items"][place];
+    let effort_and_luck = |index: usize| {
+        let block = &blocks["items"][index];
         (block["effort"].clone(), block["luck"].clone())
     };
-    assert_eq!(told(0), (json!("0.500000"), json!("2.000000")));
-    assert_eq!(told(11), (json!("2.000000"), json!("0.500000")));
+    assert_eq!(effort_and_luck(0), (json!("0.500000"), json!("2.000000")));
+    assert_eq!(effort_and_luck(11), (json!("2.000000"), json!("0.500000")));
     pool.credit("xet:a", "w", NETWORK_DIFFICULTY / 4)?;
     let body = pool.json("/api/v1/pool/effort").await?;
     assert_eq!(body["round_effort"], "0.250000");

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use prometheus::{IntGauge, Registry};
 use raftpool_api::{
-    About, AdminParts, CoinParts, Condition, HealthCoinParts, HealthParts, HealthServer,
+    AdminDeps, CoinDeps, Condition, HealthCoinDeps, HealthDeps, HealthServer, PoolMetadata,
 };
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{CoinDefinition, Settings};
@@ -17,10 +17,10 @@ use raftpool_ledger::testing::{SAMPLE_COIN, add_coin, sample_coin, sample_coin_s
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 use crate::metrics::parse;
-use crate::owners::{code_of, send, sign};
-use crate::socket::{AdminSocket, by_otto, coin_parts, parts};
+use crate::owners::{send, sign, status_and_code};
+use crate::socket::{AdminSocket, admin_coin_deps, admin_deps, by_otto};
 use crate::support::{ALICE, BOB, TestControl, TestIssuer, TestPool};
 
 const XELIS: &str = "/api/v1";
@@ -28,13 +28,13 @@ const MONERO: &str = "/api/v1/coins/monero";
 /// 0.6 XMR.
 const REWARD_ATOMIC: u64 = 600_000_000_000;
 
-fn monero_parts() -> CoinParts {
-    CoinParts {
+fn monero_deps() -> CoinDeps {
+    CoinDeps {
         id: SAMPLE_COIN,
-        live: Arc::new(TestFacts::default()),
+        live: Arc::new(TestNodeInfo::default()),
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::second()),
-        about: About::default(),
+        about: PoolMetadata::default(),
         registry: Registry::new(),
     }
 }
@@ -52,14 +52,14 @@ fn add_monero(pool: &TestPool) -> Result<()> {
 }
 
 async fn two_coins() -> Result<TestPool> {
-    let pool = TestPool::supporting(monero_parts(), |_| {}).await?;
+    let pool = TestPool::with_supported_coin(monero_deps(), |_| {}).await?;
     add_monero(&pool)?;
     Ok(pool)
 }
 
 #[tokio::test]
-async fn a_coin_is_served_from_the_moment_that_the_ledger_has_it() -> Result<()> {
-    let pool = TestPool::supporting(monero_parts(), |_| {}).await?;
+async fn coin_is_served_once_it_is_in_the_ledger() -> Result<()> {
+    let pool = TestPool::with_supported_coin(monero_deps(), |_| {}).await?;
     let xelis = json!({
         "name": "xelis", "display_name": "XELIS", "symbol": "XEL", "decimals": 8,
         "is_default": true,
@@ -86,7 +86,7 @@ async fn a_coin_is_served_from_the_moment_that_the_ledger_has_it() -> Result<()>
     assert_eq!(unknown["detail"], detail);
     let path = "/api/v1/coins/doge/account";
     let posted = send(&pool, Method::POST, path, None, Some(&json!({}))).await?;
-    assert_eq!(code_of(posted).await?, (404, "not_found".into()));
+    assert_eq!(status_and_code(posted).await?, (404, "not_found".into()));
     pool.problem(&format!("{MONERO}/coins/xelis/pool"), 404).await?;
     let page = pool.get(&format!("/coins/monero/miner/{BOB}")).await?;
     assert!(page.text().await?.starts_with("<!doctype html>"));
@@ -96,9 +96,9 @@ async fn a_coin_is_served_from_the_moment_that_the_ledger_has_it() -> Result<()>
 #[tokio::test]
 async fn each_coin_has_its_own_headline_and_shares_the_name() -> Result<()> {
     let pool = two_coins().await?;
-    let socket = AdminSocket::with(AdminParts {
-        coins: [CoinId::DEFAULT, SAMPLE_COIN].map(coin_parts).into(),
-        ..parts(&pool.cluster)
+    let socket = AdminSocket::with(AdminDeps {
+        coins: [CoinId::DEFAULT, SAMPLE_COIN].map(admin_coin_deps).into(),
+        ..admin_deps(&pool.cluster)
     });
     let socket = socket.await?;
     let first = by_otto(json!({"name": "Acme", "headline": "Mine XELIS"}));
@@ -121,7 +121,7 @@ async fn each_coin_has_its_own_headline_and_shares_the_name() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_node_does_not_list_a_coin_that_it_does_not_support() -> Result<()> {
+async fn unsupported_coin_is_not_listed() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
     add_monero(&pool)?;
     let listed = pool.json("/api/v1/coins").await?;
@@ -153,7 +153,7 @@ async fn each_prefix_shows_only_its_own_coin() -> Result<()> {
 }
 
 #[tokio::test]
-async fn downloads_and_the_miningcore_api_have_the_decimals_of_their_coin() -> Result<()> {
+async fn downloads_and_miningcore_api_use_coin_decimals() -> Result<()> {
     let pool = two_coins().await?;
     for (root, file, head_end, row_end) in [
         (XELIS, "\"rewards.csv\"", ",is_expected", ",false"),
@@ -189,7 +189,7 @@ async fn downloads_and_the_miningcore_api_have_the_decimals_of_their_coin() -> R
 
 /// P9: a signature or a session for one coin changes nothing in another.
 #[tokio::test]
-async fn a_proof_of_ownership_is_valid_for_one_coin() -> Result<()> {
+async fn ownership_proof_is_valid_for_one_coin() -> Result<()> {
     let pool = two_coins().await?;
     let at = |root: &str, rest: &str| format!("{root}/miners/{ALICE}/{rest}");
     for (own, other) in [(XELIS, MONERO), (MONERO, XELIS)] {
@@ -199,7 +199,7 @@ async fn a_proof_of_ownership_is_valid_for_one_coin() -> Result<()> {
         let proof = json!({"text": text, "signature": sign(text)});
         let (here, there) = (at(own, "session"), at(other, "session"));
         let replayed = send(&pool, Method::POST, &there, None, Some(&proof)).await?;
-        assert_eq!(code_of(replayed).await?, (400, "challenge_refused".into()));
+        assert_eq!(status_and_code(replayed).await?, (400, "challenge_refused".into()));
         let opened = send(&pool, Method::POST, &here, None, Some(&proof)).await?;
         let opened: Value = opened.json().await?;
         let session = Some(opened["session"].as_str().context("a session")?);
@@ -214,8 +214,8 @@ async fn a_proof_of_ownership_is_valid_for_one_coin() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_prefix_adds_no_requests_or_streams_and_opens_no_account_to_other_sites() -> Result<()> {
-    let pool = TestPool::supporting(monero_parts(), |config| {
+async fn coin_prefix_does_not_bypass_limits_or_cors() -> Result<()> {
+    let pool = TestPool::with_supported_coin(monero_deps(), |config| {
         config.requests_per_minute_per_ip_max = 2;
     });
     let pool = pool.await?;
@@ -225,7 +225,7 @@ async fn a_prefix_adds_no_requests_or_streams_and_opens_no_account_to_other_site
         pool.problem(&format!("{root}/pool"), 429).await?;
     }
 
-    let pool = TestPool::supporting(monero_parts(), |config| {
+    let pool = TestPool::with_supported_coin(monero_deps(), |config| {
         config.event_streams_per_ip_max = 1;
     });
     let pool = pool.await?;
@@ -243,36 +243,36 @@ async fn a_prefix_adds_no_requests_or_streams_and_opens_no_account_to_other_site
 }
 
 /// Starts the health listener of a node with both coins.
-async fn health_listener(pool: &TestPool, monero: HealthCoinParts) -> Result<HealthServer> {
-    let xelis = HealthCoinParts {
+async fn health_listener(pool: &TestPool, monero: HealthCoinDeps) -> Result<HealthServer> {
+    let xelis = HealthCoinDeps {
         id: CoinId::DEFAULT,
-        live: pool.facts.clone(),
+        live: pool.info.clone(),
         registry: pool.registry.clone(),
     };
-    let parts = HealthParts { cluster: pool.cluster.clone(), coins: vec![xelis, monero] };
-    Ok(HealthServer::start("127.0.0.1:0".parse()?, parts).await?)
+    let deps = HealthDeps { cluster: pool.cluster.clone(), coins: vec![xelis, monero] };
+    Ok(HealthServer::start("127.0.0.1:0".parse()?, deps).await?)
 }
 
-fn health_parts(coin: &CoinParts) -> HealthCoinParts {
-    HealthCoinParts { id: coin.id, live: coin.live.clone(), registry: coin.registry.clone() }
+fn health_deps(coin: &CoinDeps) -> HealthCoinDeps {
+    HealthCoinDeps { id: coin.id, live: coin.live.clone(), registry: coin.registry.clone() }
 }
 
 #[tokio::test]
-async fn the_outage_of_one_coin_leaves_the_node_ready_for_the_other() -> Result<()> {
-    let facts = Arc::new(TestFacts::default());
-    let parts = CoinParts { live: facts.clone(), ..monero_parts() };
-    let monero = health_parts(&parts);
-    let pool = TestPool::supporting(parts, |_| {}).await?;
+async fn outage_of_one_coin_leaves_node_ready_for_the_other() -> Result<()> {
+    let info = Arc::new(TestNodeInfo::default());
+    let deps = CoinDeps { live: info.clone(), ..monero_deps() };
+    let monero = health_deps(&deps);
+    let pool = TestPool::with_supported_coin(deps, |_| {}).await?;
     let health = health_listener(&pool, monero).await?;
     let early = format!("http://{}{MONERO}/readyz", health.local_addr());
     let early = pool.http.get(early).send().await?;
-    assert_eq!(code_of(early).await?, (404, "not_found".into()));
+    assert_eq!(status_and_code(early).await?, (404, "not_found".into()));
 
     add_monero(&pool)?;
     for expected in [[200, 200], [200, 503], [503, 200]] {
-        for (facts, status) in [&pool.facts, &facts].into_iter().zip(expected) {
+        for (info, status) in [&pool.info, &info].into_iter().zip(expected) {
             let condition = Condition::new("template_fresh", status == 200, "set by the test");
-            *facts.template_fresh.lock().expect("lock") = condition;
+            *info.template_fresh.lock().expect("lock") = condition;
         }
         for address in [pool.server.local_addr(), health.local_addr()] {
             for (prefix, status) in ["", MONERO].into_iter().zip(expected) {
@@ -288,10 +288,10 @@ async fn the_outage_of_one_coin_leaves_the_node_ready_for_the_other() -> Result<
 }
 
 #[tokio::test]
-async fn both_listeners_label_the_series_of_the_second_coin_and_merge_families() -> Result<()> {
-    let parts = monero_parts();
-    let monero = health_parts(&parts);
-    let pool = TestPool::supporting(parts, |_| {}).await?;
+async fn both_listeners_label_second_coin_and_merge_metric_families() -> Result<()> {
+    let deps = monero_deps();
+    let monero = health_deps(&deps);
+    let pool = TestPool::with_supported_coin(deps, |_| {}).await?;
     add_monero(&pool)?;
     for (registry, workers) in [(&pool.registry, 3), (&monero.registry, 4)] {
         let gauge = IntGauge::new("raftpool_stratum_workers", "Workers.")?;

@@ -10,11 +10,11 @@ use anyhow::{Context, ensure};
 use raftpool_ledger::testing::finalize_version;
 use serde_json::{Map, Value};
 
-use crate::incentives::{SUNDAY, pass_days, rules, set_rules};
+use crate::incentives::{SUNDAY, advance_days, rules, set_rules};
 use crate::support::{ALICE, TestPool};
 
 /// Out-of-range numbers, injection attempts and invalid encodings.
-const HOSTILE: [&str; 30] = [
+const HOSTILE_VALUES: [&str; 30] = [
     "",
     "0",
     "-1",
@@ -91,32 +91,32 @@ impl Contract {
     }
 
     /// Recursively checks that a value has exactly the fields of its schema.
-    fn check(&self, schema: &Value, value: &Value, place: &str) -> anyhow::Result<()> {
+    fn check(&self, schema: &Value, value: &Value, location: &str) -> anyhow::Result<()> {
         let schema = self.resolve(schema);
-        if ["type", "allOf", "oneOf"].iter().all(|word| schema[word].is_null())
+        if ["type", "allOf", "oneOf"].iter().all(|keyword| schema[keyword].is_null())
             && schema["description"].is_string()
         {
             // Documented as any value.
             return Ok(());
         }
-        if let Some(forms) = schema["oneOf"].as_array() {
-            let not_null = forms.iter().find(|form| form["type"] != "null");
+        if let Some(alternatives) = schema["oneOf"].as_array() {
+            let not_null = alternatives.iter().find(|alternative| alternative["type"] != "null");
             return match (value, not_null) {
                 (Value::Null, _) => Ok(()),
-                (value, Some(form)) => self.check(form, value, place),
-                _ => anyhow::bail!("{place}: only null is documented, is {value}"),
+                (value, Some(alternative)) => self.check(alternative, value, location),
+                _ => anyhow::bail!("{location}: only null is documented, is {value}"),
             };
         }
-        if let Some(words) = schema["enum"].as_array() {
-            ensure!(words.contains(value), "{place}: {value} is none of {words:?}");
+        if let Some(variants) = schema["enum"].as_array() {
+            ensure!(variants.contains(value), "{location}: {value} is none of {variants:?}");
         }
         match value {
             Value::Object(fields) => {
                 let mut known = Map::new();
                 self.fields(schema, &mut known);
                 if known.is_empty() {
-                    let of_entry = &schema["additionalProperties"];
-                    ensure!(of_entry.is_object(), "{place}: no fields are documented");
+                    let entry_schema = &schema["additionalProperties"];
+                    ensure!(entry_schema.is_object(), "{location}: no fields are documented");
                     return Ok(());
                 }
                 let names: BTreeSet<_> = fields.keys().collect();
@@ -124,15 +124,15 @@ impl Contract {
                 let is_map = schema["unevaluatedProperties"].is_object();
                 ensure!(
                     names == documented || is_map && names.is_subset(&documented),
-                    "{place}: has {names:?}, documented {documented:?}"
+                    "{location}: has {names:?}, documented {documented:?}"
                 );
                 for (name, value) in fields {
-                    self.check(&known[name], value, &format!("{place}.{name}"))?;
+                    self.check(&known[name], value, &format!("{location}.{name}"))?;
                 }
             }
             Value::Array(items) => {
                 for item in items {
-                    self.check(&schema["items"], item, &format!("{place}[]"))?;
+                    self.check(&schema["items"], item, &format!("{location}[]"))?;
                 }
             }
             _ => {
@@ -145,7 +145,7 @@ impl Contract {
                 let kinds = &schema["type"];
                 let is_documented = *kinds == kind
                     || kinds.as_array().is_some_and(|kinds| kinds.iter().any(|each| each == kind));
-                ensure!(is_documented, "{place}: {value} is no {kinds}");
+                ensure!(is_documented, "{location}: {value} is no {kinds}");
             }
         }
         Ok(())
@@ -153,16 +153,16 @@ impl Contract {
 }
 
 /// Checks a response's status and body against the document, if the path is documented.
-pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyhow::Result<()> {
+pub fn check_response(method: &str, path: &str, status: u16, body: &Value) -> anyhow::Result<()> {
     static CONTRACT: LazyLock<Contract> = LazyLock::new(|| Contract::read().expect("a document"));
     let path = path.split('?').next().unwrap_or_default();
-    let is_meant = |template: &str| {
+    let matches_path = |template: &str| {
         let mut pairs = template.split('/').zip(path.split('/'));
         template.split('/').count() == path.split('/').count()
-            && pairs.all(|(part, given)| part == given || part.starts_with('{'))
+            && pairs.all(|(part, actual)| part == actual || part.starts_with('{'))
     };
     let mut operations = CONTRACT.operations().into_iter();
-    let found = operations.find(|each| each.0.eq_ignore_ascii_case(method) && is_meant(each.1));
+    let found = operations.find(|each| each.0.eq_ignore_ascii_case(method) && matches_path(each.1));
     let Some((_, template, operation)) = found else {
         return Ok(());
     };
@@ -179,7 +179,7 @@ pub fn check_answer(method: &str, path: &str, status: u16, body: &Value) -> anyh
 }
 
 /// Returns a path parameter value that exists in the filled pool.
-fn good_value(name: &str) -> String {
+fn valid_value(name: &str) -> String {
     match name {
         "address" => ALICE.into(),
         "worker" => "garage".into(),
@@ -191,30 +191,30 @@ fn good_value(name: &str) -> String {
     }
 }
 
-fn parameters(operation: &Value, place: &str) -> Vec<String> {
+fn parameters(operation: &Value, location: &str) -> Vec<String> {
     let parameters = operation["parameters"].as_array().into_iter().flatten();
     let names = parameters
-        .filter(|parameter| parameter["in"] == place)
+        .filter(|parameter| parameter["in"] == location)
         .filter_map(|parameter| parameter["name"].as_str());
     names.map(str::to_owned).collect()
 }
 
-fn good_path(template: &str, operation: &Value) -> String {
+fn valid_path(template: &str, operation: &Value) -> String {
     let names = parameters(operation, "path");
     names.iter().fold(template.to_owned(), |path, name| {
-        path.replace(&format!("{{{name}}}"), &good_value(name))
+        path.replace(&format!("{{{name}}}"), &valid_value(name))
     })
 }
 
 /// P8: responses contain exactly the fields that the document describes.
 #[tokio::test]
-async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result<()> {
+async fn responses_have_exactly_the_documented_fields() -> anyhow::Result<()> {
     let contract = Contract::read()?;
     let pool = TestPool::filled().await?;
     pool.propose(finalize_version(1))?;
     set_rules(&pool, Some(rules()))?;
     pool.settle_block(4, 1_000_000)?;
-    pass_days(&pool, 3)?;
+    advance_days(&pool, 3)?;
     pool.record_block_worth(9, 1_000_000)?;
     let mut tried = 0;
     for (method, template, operation) in contract.operations() {
@@ -226,7 +226,7 @@ async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result
         if content.is_null() {
             continue;
         }
-        let path = good_path(template, operation);
+        let path = valid_path(template, operation);
         let response = pool.get(&path).await?;
         ensure!(response.status() == 200, "{path}: {}", response.status());
         let is_indexed = response.headers().contains_key("x-raftpool-index");
@@ -243,7 +243,7 @@ async fn answers_have_exactly_the_fields_that_are_documented() -> anyhow::Result
 /// P9: no parameter value makes a node fail. Each request succeeds or is rejected with an error
 /// code.
 #[tokio::test]
-async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::Result<()> {
+async fn hostile_parameters_never_cause_server_errors() -> anyhow::Result<()> {
     let contract = Contract::read()?;
     let codes = contract.codes();
     let pool = TestPool::with(|config| {
@@ -257,16 +257,16 @@ async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::
     pool.record_block_worth(1, 1_000_000)?;
     let mut tried = 0;
     for (method, template, operation) in contract.operations() {
-        let path = good_path(template, operation);
+        let path = valid_path(template, operation);
         let mut paths = Vec::new();
-        for value in HOSTILE {
+        for value in HOSTILE_VALUES {
             for name in parameters(operation, "query") {
                 paths.push(format!("{path}?{name}={value}"));
                 paths.push(format!("{path}?{name}={value}&{name}={value}"));
             }
             for name in parameters(operation, "path") {
                 let hostile = template.replace(&format!("{{{name}}}"), value);
-                paths.push(good_path(&hostile, operation));
+                paths.push(valid_path(&hostile, operation));
             }
             paths.push(format!("{path}?{value}"));
         }
@@ -275,8 +275,8 @@ async fn hostile_parameters_are_refused_with_a_code_and_never_fail() -> anyhow::
         paths.extend(names.iter().map(|name| format!("{path}?{name}={long}")));
         for path in paths {
             let status = raw_status(&pool, method, &path, &codes).await?;
-            let is_fine = matches!(status, 200 | 400 | 401 | 404 | 503);
-            ensure!(is_fine, "{method} {path}: {status}");
+            let is_expected = matches!(status, 200 | 400 | 401 | 404 | 503);
+            ensure!(is_expected, "{method} {path}: {status}");
             tried += 1;
         }
         let unknown = format!("{path}?unknown_parameter=1");

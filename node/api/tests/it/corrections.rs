@@ -25,14 +25,13 @@ async fn finalized() -> anyhow::Result<(TestPool, AdminSocket)> {
 
 /// Posts a request that must be rejected, and returns the error code.
 async fn rejection(socket: &AdminSocket, path: &str, body: &Value) -> anyhow::Result<Value> {
-    let (status, mut problem) = socket.ask(Method::POST, path, Some(body)).await?;
+    let (status, mut problem) = socket.request(Method::POST, path, Some(body)).await?;
     anyhow::ensure!(status != 200, "{path} accepted {body}");
     Ok(problem["code"].take())
 }
 
 #[tokio::test]
-async fn a_deposit_above_the_wallets_surplus_needs_the_override_and_can_be_reversed_once()
--> anyhow::Result<()> {
+async fn deposit_above_surplus_needs_force_and_is_reversible_once() -> anyhow::Result<()> {
     let (pool, socket) = finalized().await?;
     let accounts = || LedgerView::new(&pool.cluster.state()).accounts();
     let deposit = |amount: u64, is_forced: bool| {
@@ -60,8 +59,7 @@ async fn a_deposit_above_the_wallets_surplus_needs_the_override_and_can_be_rever
 }
 
 #[tokio::test]
-async fn the_preview_of_a_distribution_changes_nothing_and_names_what_is_wrong()
--> anyhow::Result<()> {
+async fn distribution_preview_changes_nothing_and_reports_errors() -> anyhow::Result<()> {
     let (pool, socket) = finalized().await?;
     pool.propose(Body::ReportBlock(ReportBlock {
         hash: vec![0xee; 32],
@@ -76,10 +74,10 @@ async fn the_preview_of_a_distribution_changes_nothing_and_names_what_is_wrong()
     assert_eq!(solo["parts"][0]["amount_atomic"], solo["credited_atomic"]);
     assert_eq!(socket.get(&path("&scheme=pps")).await?["miners"], 0);
     assert_eq!(socket.get(&path("")).await?["miners"], 2);
-    for (query, word) in [("&scheme=solo", "miner"), ("&scheme=prop", "prop"), ("0", "hash")] {
-        let (_, problem) = socket.ask(Method::GET, &path(query), None).await?;
+    for (query, expected) in [("&scheme=solo", "miner"), ("&scheme=prop", "prop"), ("0", "hash")] {
+        let (_, problem) = socket.request(Method::GET, &path(query), None).await?;
         let detail = problem["detail"].as_str().context(query)?;
-        assert!(detail.contains(word), "{query}: {detail}");
+        assert!(detail.contains(expected), "{query}: {detail}");
     }
     assert_eq!(pool.cluster.proposal_count(), proposals);
 

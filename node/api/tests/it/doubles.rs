@@ -12,12 +12,13 @@ use raftpool_api::dto::cluster::{ClusterStatus, MemberChange};
 use raftpool_api::dto::drain::DrainStatus;
 use raftpool_api::dto::import::PastPayments;
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::refusal::RefusedWorker;
-use raftpool_api::dto::rules::{NonceInsight, Simulation};
+use raftpool_api::dto::payout_rules::{NonceInsight, Simulation};
+use raftpool_api::dto::rejection::RefusedWorker;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{
-    BlockPayment, BuildFacts, ChangeRefusal, ClusterControl, Condition, DrainControl, LiveFacts,
-    LocalBans, MemberChanged, NodeFacts, PayoutFacts, PayoutInsight, TemplateFacts, TokenIssuer,
+    BlockPayment, BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
+    MemberChangeStatus, NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TemplateInfo,
+    TokenIssuer,
 };
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::{
@@ -32,20 +33,20 @@ use tokio::sync::watch;
 use crate::support::NOW_MS;
 
 /// Live node state that a test can modify.
-pub struct TestFacts {
+pub struct TestNodeInfo {
     pub liveness: Mutex<Condition>,
     pub template_fresh: Mutex<Condition>,
     pub caught_up: Mutex<Condition>,
-    pub payout: Mutex<PayoutFacts>,
+    pub payout: Mutex<PayoutInfo>,
 }
 
-impl Default for TestFacts {
+impl Default for TestNodeInfo {
     fn default() -> Self {
         Self {
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
-            payout: Mutex::new(PayoutFacts { status: "nothing to pay".into(), alarms: vec![] }),
+            payout: Mutex::new(PayoutInfo { status: "nothing to pay".into(), alarms: vec![] }),
         }
     }
 }
@@ -53,7 +54,7 @@ impl Default for TestFacts {
 /// A single-node cluster that records the requested membership changes.
 #[derive(Default)]
 pub struct TestControl {
-    pub asked: Mutex<Vec<MemberChange>>,
+    pub requested: Mutex<Vec<MemberChange>>,
     pub connections: Mutex<Connections>,
 }
 
@@ -95,17 +96,23 @@ impl ClusterControl for TestControl {
         &self,
         change: MemberChange,
         _author: String,
-    ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>> {
-        let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-        asked.push(change.clone());
-        let answer = match change {
-            MemberChange::Replace { .. } => Ok(MemberChanged::UnderWay("catching up".into())),
-            MemberChange::Remove { .. } => Err(ChangeRefusal::Refused("the only voter".into())),
-            MemberChange::Transfer { .. } => Err(ChangeRefusal::NotLed("nobody leads".into())),
-            MemberChange::Promote { .. } => Err(ChangeRefusal::Unknown("no answer".into())),
-            _ => Ok(MemberChanged::Done("done".into())),
+    ) -> BoxFuture<'_, Result<MemberChangeStatus, MemberChangeError>> {
+        let mut requested = self.requested.lock().unwrap_or_else(PoisonError::into_inner);
+        requested.push(change.clone());
+        let result = match change {
+            MemberChange::Replace { .. } => {
+                Ok(MemberChangeStatus::InProgress("catching up".into()))
+            }
+            MemberChange::Remove { .. } => {
+                Err(MemberChangeError::Rejected("the only voter".into()))
+            }
+            MemberChange::Transfer { .. } => {
+                Err(MemberChangeError::NoLeader("nobody leads".into()))
+            }
+            MemberChange::Promote { .. } => Err(MemberChangeError::Unknown("no answer".into())),
+            _ => Ok(MemberChangeStatus::Done("done".into())),
         };
-        Box::pin(async { answer })
+        Box::pin(async { result })
     }
 }
 
@@ -183,7 +190,7 @@ impl TokenIssuer for TestIssuer {
     }
 
     /// A signature is valid if its bytes equal the end of the text.
-    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+    fn check_signature_format(&self, signature: &str) -> Result<(), String> {
         let decoded = hex::decode_to_slice(signature, &mut [0; 64]);
         decoded.map_err(|_| "expected 128 hex digits".into())
     }
@@ -203,10 +210,10 @@ impl TokenIssuer for TestIssuer {
 pub struct TestBans(pub Mutex<Vec<NodeBan>>);
 
 impl TestBans {
-    fn lift(&self, is_meant: impl Fn(&NodeBan) -> bool) -> bool {
+    fn lift(&self, predicate: impl Fn(&NodeBan) -> bool) -> bool {
         let mut bans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = bans.len();
-        bans.retain(|ban| !is_meant(ban));
+        bans.retain(|ban| !predicate(ban));
         bans.len() < before
     }
 }
@@ -231,25 +238,25 @@ impl LocalBans for TestBans {
 #[derive(Default)]
 pub struct TestPayouts {
     nonce: Mutex<Option<NonceInsight>>,
-    obstacles: Mutex<Option<Vec<String>>>,
+    blockers: Mutex<Option<Vec<String>>>,
 }
 
 impl TestPayouts {
-    pub fn see(&self, nonce: NonceInsight) {
+    pub fn set_nonce(&self, nonce: NonceInsight) {
         *self.nonce.lock().unwrap_or_else(PoisonError::into_inner) = Some(nonce);
     }
 
     /// Makes simulations report a run that pays no one because of these blockers.
-    pub fn simulate_as(&self, obstacles: Vec<String>) {
-        let mut known = self.obstacles.lock().unwrap_or_else(PoisonError::into_inner);
-        *known = Some(obstacles);
+    pub fn simulate_as(&self, blockers: Vec<String>) {
+        let mut known = self.blockers.lock().unwrap_or_else(PoisonError::into_inner);
+        *known = Some(blockers);
     }
 }
 
 /// The wallet's balance beyond the ledger's accounts.
 pub const WALLET_SURPLUS_ATOMIC: u64 = 1_000_000_000_000;
 
-impl PayoutInsight for TestPayouts {
+impl PayoutInspector for TestPayouts {
     fn nonce(&self) -> Option<NonceInsight> {
         let nonce = self.nonce.lock().unwrap_or_else(PoisonError::into_inner);
         nonce.clone()
@@ -259,14 +266,14 @@ impl PayoutInsight for TestPayouts {
         &self,
         _: Vec<raftpool_api::dto::reconcile::StatedTransfer>,
         _: Vec<String>,
-    ) -> BoxFuture<'_, Result<raftpool_api::Finding, String>> {
-        Box::pin(async { Ok(raftpool_api::Finding::default()) })
+    ) -> BoxFuture<'_, Result<raftpool_api::ReconciliationReport, String>> {
+        Box::pin(async { Ok(raftpool_api::ReconciliationReport::default()) })
     }
 
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>> {
-        let known = self.obstacles.lock().unwrap_or_else(PoisonError::into_inner);
-        let simulation = known.clone().map(|obstacles| Simulation {
-            obstacles,
+        let known = self.blockers.lock().unwrap_or_else(PoisonError::into_inner);
+        let simulation = known.clone().map(|blockers| Simulation {
+            obstacles: blockers,
             payees: vec![],
             debit_atomic: 0_u64.into(),
             pool_fee_budget_atomic: 0_u64.into(),
@@ -308,7 +315,7 @@ impl PayoutInsight for TestPayouts {
         Box::pin(async { Ok(PastPayments::default()) })
     }
 
-    fn looked_up_to(&self) -> Option<u64> {
+    fn scanned_topoheight(&self) -> Option<u64> {
         Some(399)
     }
 
@@ -318,7 +325,7 @@ impl PayoutInsight for TestPayouts {
 }
 
 /// A miner that this node has rejected and that is not in the ledger.
-pub const REFUSED_MINER: &str = "xet:refused";
+pub const REJECTED_MINER: &str = "xet:refused";
 
 pub struct TestClock;
 
@@ -328,7 +335,7 @@ impl Clock for TestClock {
     }
 }
 
-impl LiveFacts for TestFacts {
+impl NodeInfoSource for TestNodeInfo {
     fn liveness(&self) -> Condition {
         self.liveness.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -347,9 +354,9 @@ impl LiveFacts for TestFacts {
         conditions
     }
 
-    fn node(&self) -> NodeFacts {
-        NodeFacts {
-            build: BuildFacts { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
+    fn node(&self) -> NodeInfo {
+        NodeInfo {
+            build: BuildInfo { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,
             miner_connections: 7,
             daemons: vec![Daemon {
@@ -358,7 +365,7 @@ impl LiveFacts for TestFacts {
                 height: Some(41),
                 problem: None,
             }],
-            template: Some(TemplateFacts {
+            template: Some(TemplateInfo {
                 height: 42,
                 topoheight: 50,
                 network_difficulty: "36893488147419103232".into(),
@@ -388,8 +395,8 @@ impl LiveFacts for TestFacts {
         }]
     }
 
-    fn refused_workers(&self, address: &str) -> Vec<RefusedWorker> {
-        if address != REFUSED_MINER {
+    fn rejected_workers(&self, address: &str) -> Vec<RefusedWorker> {
+        if address != REJECTED_MINER {
             return vec![];
         }
         vec![RefusedWorker {
@@ -407,49 +414,49 @@ impl LiveFacts for TestFacts {
 pub struct NoBackups;
 
 impl raftpool_api::BackupControl for NoBackups {
-    fn back_up(&self) -> BoxFuture<'_, Result<raftpool_api::BackupMade, String>> {
+    fn back_up(&self) -> BoxFuture<'_, Result<raftpool_api::CreatedBackup, String>> {
         Box::pin(async { Err("no [backup] is configured".into()) })
     }
 }
 
 /// How the reads of a [`FaultyCluster`] behave.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Reads {
+pub enum ReadMode {
     Work,
     Hang,
     Fail,
 }
 
 /// A cluster whose reads can be made to hang or fail.
-pub struct OddCluster {
+pub struct FaultyCluster {
     inner: Arc<MemoryCluster>,
     /// The mode of new reads, and the number of times that hanging reads were released.
-    reads: Mutex<(Reads, usize)>,
-    let_go: Condvar,
+    reads: Mutex<(ReadMode, usize)>,
+    released: Condvar,
     /// The number of reads that have hung.
     hanging: watch::Sender<usize>,
 }
 
-impl OddCluster {
+impl FaultyCluster {
     pub fn over(inner: Arc<MemoryCluster>) -> Arc<Self> {
         Arc::new(Self {
             inner,
-            reads: Mutex::new((Reads::Work, 0)),
-            let_go: Condvar::new(),
+            reads: Mutex::new((ReadMode::Work, 0)),
+            released: Condvar::new(),
             hanging: watch::Sender::new(0),
         })
     }
 
     /// Sets the mode of new reads, without releasing hanging ones.
-    pub fn begin(&self, reads: Reads) {
+    pub fn set_for_new_reads(&self, reads: ReadMode) {
         self.reads.lock().expect("lock").0 = reads;
     }
 
     /// Sets the mode of all reads, releasing hanging ones.
-    pub fn set(&self, reads: Reads) {
+    pub fn set(&self, reads: ReadMode) {
         let mut now = self.reads.lock().expect("lock");
         *now = (reads, now.1 + 1);
-        self.let_go.notify_all();
+        self.released.notify_all();
     }
 
     /// Subscribes to the number of reads that have hung.
@@ -458,19 +465,19 @@ impl OddCluster {
     }
 }
 
-impl Cluster for OddCluster {
+impl Cluster for FaultyCluster {
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
         let mut reads = self.reads.lock().expect("lock");
-        if reads.0 == Reads::Hang {
+        if reads.0 == ReadMode::Hang {
             self.hanging.send_modify(|hanging| *hanging += 1);
             let began = reads.1;
-            let is_hanging = |now: &mut (Reads, usize)| now.1 == began;
-            reads = self.let_go.wait_while(reads, is_hanging).expect("lock");
+            let is_hanging = |now: &mut (ReadMode, usize)| now.1 == began;
+            reads = self.released.wait_while(reads, is_hanging).expect("lock");
         }
-        let (how, _) = *reads;
+        let (mode, _) = *reads;
         drop(reads);
-        match how {
-            Reads::Fail => Err(ReadError::NotCurrent("the disk is gone".into())),
+        match mode {
+            ReadMode::Fail => Err(ReadError::NotCurrent("the disk is gone".into())),
             _ => self.inner.read(query),
         }
     }

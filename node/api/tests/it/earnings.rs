@@ -12,7 +12,7 @@ const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// Creates a pool in which Alice is the only miner and receives 99% of each block.
-async fn alone() -> Result<TestPool> {
+async fn single_miner_pool() -> Result<TestPool> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     pool.propose(finalize_version(1))?;
@@ -38,8 +38,8 @@ fn move_funds(pool: &TestPool, from: Account, to: Account, amount_atomic: u64) -
 }
 
 #[tokio::test]
-async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -> Result<()> {
-    let pool = alone().await?;
+async fn earnings_sum_by_utc_day_and_24_hours_without_corrections() -> Result<()> {
+    let pool = single_miner_pool().await?;
     // At 08:00 and 12:00, and at 09:00 on the next day.
     earn(&pool, 1, 100)?;
     pool.clock.advance(4 * HOUR_MS);
@@ -66,7 +66,7 @@ async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -
 
 #[tokio::test]
 async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()> {
-    let pool = alone().await?;
+    let pool = single_miner_pool().await?;
     earn(&pool, 1, 100_000)?;
     pool.pay(1, &[(ALICE, 90_000)])?;
     pool.confirm(1)?;

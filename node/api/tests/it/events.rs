@@ -120,7 +120,7 @@ fn id_of(last_id: Option<&str>) -> Option<u64> {
 /// P8: each change to funds is delivered exactly once across nodes, even if the next node is behind
 /// the previous one.
 #[tokio::test]
-async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Result<()> {
+async fn no_event_is_lost_or_duplicated_when_switching_nodes() -> anyhow::Result<()> {
     let nodes = [TestPool::empty().await?, TestPool::empty().await?, TestPool::empty().await?];
     let mut done = [0; 3];
     let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
@@ -138,7 +138,7 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         *done = 1;
     }
     // Subscribe before anything happens, because a new client receives only later changes.
-    let mut told = Vec::new();
+    let mut received = Vec::new();
     let mut client = Client::open(&nodes[0], "pool", None).await?;
     client.until("pool").await?;
     let mut last_id = client.last_id;
@@ -164,7 +164,7 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
             events.extend(client.until("pool").await?);
         }
         ensure!(events.iter().all(|event| event.name != "reset"), "{events:?}");
-        told.extend(changes(&events));
+        received.extend(changes(&events));
         last_id = client.last_id;
     }
     let mut journal = Vec::new();
@@ -175,14 +175,14 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
     }
     // The last node may have been behind, so reconnect once more to receive the remaining changes.
     let mut client = Client::open(&nodes[0], "pool,blocks,payouts", last_id.as_deref()).await?;
-    told.extend(changes(&client.until("pool").await?));
+    received.extend(changes(&client.until("pool").await?));
     assert_eq!(journal.len(), 7, "{journal:?}");
-    assert_eq!(told, journal);
+    assert_eq!(received, journal);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_first_share_is_told_to_whoever_waits_for_it() -> anyhow::Result<()> {
+async fn first_share_is_sent_to_miner_subscribers() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let mut client = Client::open(&pool, &format!("miner:{ALICE}"), None).await?;
@@ -201,11 +201,11 @@ async fn a_first_share_is_told_to_whoever_waits_for_it() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::Result<()> {
+async fn stream_identifies_node_and_disables_caching_and_buffering() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
-    let packed = [("accept-encoding", "gzip")];
-    let response = pool.get_with("/api/v1/events?topics=nodes", &packed).await?;
+    let gzip = [("accept-encoding", "gzip")];
+    let response = pool.get_with("/api/v1/events?topics=nodes", &gzip).await?;
     let headers = response.headers().clone();
     assert_eq!(headers["content-type"], "text/event-stream");
     assert_eq!(headers["cache-control"], "no-cache, no-transform");
@@ -222,7 +222,7 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
 }
 
 #[tokio::test]
-async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyhow::Result<()> {
+async fn replay_scan_of_non_event_entries_is_bounded() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.request_timeout_ms = 60_000).await?;
     pool.set_up()?;
     for _ in 0..10_001 {
@@ -237,8 +237,7 @@ async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyh
 }
 
 #[tokio::test]
-async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_anew()
--> anyhow::Result<()> {
+async fn too_old_or_too_new_event_id_triggers_reset() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     for number in 1..=220 {
@@ -269,7 +268,7 @@ async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_
 
 /// P9: streams are limited per IP address, release their slots, and end with the server.
 #[tokio::test]
-async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Result<()> {
+async fn streams_are_limited_per_ip_and_closed_on_shutdown() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.event_streams_per_ip_max = 2).await?;
     pool.set_up()?;
     let first = Client::open(&pool, "blocks", None).await?;
@@ -295,7 +294,7 @@ async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Re
 }
 
 #[tokio::test]
-async fn odd_topics_and_ids_are_refused() -> anyhow::Result<()> {
+async fn invalid_topics_and_ids_are_rejected() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     for (query, parameter) in [
         ("topics=everything", "topics"),
@@ -308,8 +307,8 @@ async fn odd_topics_and_ids_are_refused() -> anyhow::Result<()> {
         let problem = pool.problem(&format!("/api/v1/events?{query}"), 400).await?;
         assert_eq!(problem["parameter"], parameter, "{query}");
     }
-    let odd = [("last-event-id", "1e3")];
-    let answer = pool.get_with("/api/v1/events", &odd).await?;
-    assert_eq!(answer.status(), 400);
+    let invalid = [("last-event-id", "1e3")];
+    let response = pool.get_with("/api/v1/events", &invalid).await?;
+    assert_eq!(response.status(), 400);
     Ok(())
 }

@@ -21,13 +21,12 @@ async fn finalized() -> anyhow::Result<(TestPool, AdminSocket)> {
 }
 
 #[tokio::test]
-async fn a_repeated_withdrawal_is_rejected_and_the_first_is_on_the_statement() -> anyhow::Result<()>
-{
+async fn repeated_withdrawal_is_rejected_and_first_is_on_statement() -> anyhow::Result<()> {
     let (pool, socket) = finalized().await?;
     let number = socket.get("/admin/v1/fees").await?["next_withdrawal"].take();
     let request = by_otto(json!({"address": BOB, "amount_atomic": "7", "number": number}));
     socket.post(WITHDRAW, &request).await?;
-    let (_, problem) = socket.ask(Method::POST, WITHDRAW, Some(&request)).await?;
+    let (_, problem) = socket.request(Method::POST, WITHDRAW, Some(&request)).await?;
     assert_eq!(problem["code"], "refused");
     let path = format!("/api/v1/miners/{BOB}/statement");
     let statement = pool.json(&path).await?;
@@ -54,7 +53,7 @@ async fn an_unpayable_address_can_be_debited_but_not_credited() -> anyhow::Resul
         ("/admin/v1/imports", import),
         (SETTINGS, json!({"settings": settings})),
     ] {
-        let (_, problem) = socket.ask(Method::POST, path, Some(&by_otto(body))).await?;
+        let (_, problem) = socket.request(Method::POST, path, Some(&by_otto(body))).await?;
         let detail = "cannot credit xet:unpayable: no wallet can pay it";
         assert_eq!(problem["detail"], detail, "{path}");
     }
@@ -90,7 +89,7 @@ async fn income_matches_the_accounts_and_starts_at_the_given_time() -> anyhow::R
 }
 
 #[tokio::test]
-async fn a_risky_change_is_warned_of_and_miners_see_only_their_part_of_it() -> anyhow::Result<()> {
+async fn risky_change_warns_and_incident_shows_only_public_settings() -> anyhow::Result<()> {
     let (pool, socket) = finalized().await?;
     let mut settings = socket.get(SETTINGS).await?["settings"].take();
     let path = "/admin/v1/settings/review";
@@ -101,7 +100,7 @@ async fn a_risky_change_is_warned_of_and_miners_see_only_their_part_of_it() -> a
     settings["payout_two_approvals"] = json!(true);
     settings["fee_recipients_bps"] = json!({"bob": 10_000});
     let request = by_otto(json!({"settings": settings}));
-    let (status, _) = socket.ask(Method::POST, SETTINGS, Some(&request)).await?;
+    let (status, _) = socket.request(Method::POST, SETTINGS, Some(&request)).await?;
     assert_eq!(status, 400);
 
     settings["fee_recipients_bps"] = json!({BOB: 10_000});

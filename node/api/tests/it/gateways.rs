@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::Registry;
-use raftpool_api::{About, CoinParts, GatewayAccess, Onboarding, OnboardingError};
+use raftpool_api::{CoinDeps, GatewayAccess, Onboarding, OnboardingError, PoolMetadata};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
@@ -25,7 +25,7 @@ use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, Reply, signed};
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 use crate::support::{TestControl, TestIssuer, TestPool};
 
 pub const CAROL: &str = "xet:carol";
@@ -67,16 +67,16 @@ impl GatewayAccess for TestGateways {
 
 /// With these settings, two coins at 50.00 are worth 98.00 after the spread, and the fee is 0.25 +
 /// 0.98.
-fn terms(currency: &str) -> GatewaySettings {
+fn gateway_settings(currency: &str) -> GatewaySettings {
     GatewaySettings { currency: currency.into(), first_max_minor: 50_000, ..sample_gateway() }
 }
 
 /// Enables both providers for the default coin and sets a price of 50 USD that expires in three
 /// days.
-pub fn offer(pool: &TestPool) -> Result<()> {
+pub fn offer_gateways(pool: &TestPool) -> Result<()> {
     let settings = LedgerView::new(&pool.cluster.state()).settings()?;
     pool.propose(change_settings(Settings {
-        gateway: Some(Box::new(terms("USD"))),
+        gateway: Some(Box::new(gateway_settings("USD"))),
         ..settings.context("no settings")?
     }))?;
     set_price(pool, "USD", 50)
@@ -110,7 +110,7 @@ fn fund(pool: &TestPool, miner: &str, amount_atomic: u64) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-fn method_of(address: &str) -> String {
+fn payout_method_path(address: &str) -> String {
     format!("{ACCOUNT}/addresses/{address}/payout-method")
 }
 
@@ -127,11 +127,11 @@ async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
 }
 
 /// Confirms a destination with the wallet's signature. `miner` is the miner's API path.
-async fn sign(who: &Browser, miner: &str) -> Result<()> {
+async fn sign(browser: &Browser, miner: &str) -> Result<()> {
     let path = |rest| format!("{miner}/destination/{rest}");
-    let challenge = who.post(&path("challenge"), Value::Null).await?;
+    let challenge = browser.post(&path("challenge"), Value::Null).await?;
     let proof = signed(&challenge.text("text")?);
-    who.put(&path("signature"), proof).await?.expect(204)?;
+    browser.put(&path("signature"), proof).await?.expect(204)?;
     Ok(())
 }
 
@@ -145,7 +145,7 @@ pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> R
 
 /// Switches an owned address to PayPal, skipping the waiting period.
 pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> Result<()> {
-    browser.put(&method_of(miner), paypal()).await?.expect(204)?;
+    browser.put(&payout_method_path(miner), paypal()).await?.expect(204)?;
     sign(browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
     pool.propose(Body::ConfirmDestination(ConfirmDestination {
@@ -161,14 +161,14 @@ fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-pub fn attempt(pool: &TestPool, sale_id: u64) -> Result<()> {
+pub fn attempt_sale_once(pool: &TestPool, sale_id: u64) -> Result<()> {
     let body = Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt: 1 });
     pool.propose(body).map(drop)
 }
 
 /// Records a sale's result. The provider's payment ID looks like a spreadsheet formula, which
 /// exports must escape.
-fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
+fn record_sale_result(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
     let body = Body::NoteSale(NoteSale {
         term: 1,
         sale_id,
@@ -182,20 +182,21 @@ fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
 
 /// Creates a pool whose second coin has 12 decimals and a price of 5,000 JPY. Carol holds two of
 /// these coins.
-async fn with_yen() -> Result<TestPool> {
-    let parts = CoinParts {
+async fn pool_with_jpy_coin() -> Result<TestPool> {
+    let deps = CoinDeps {
         id: SAMPLE_COIN,
-        live: Arc::new(TestFacts::default()),
+        live: Arc::new(TestNodeInfo::default()),
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::second()),
-        about: About::default(),
+        about: PoolMetadata::default(),
         registry: Registry::new(),
     };
-    let pool = TestPool::supporting(parts, |config| config.request_timeout_ms = 60_000).await?;
+    let pool =
+        TestPool::with_supported_coin(deps, |config| config.request_timeout_ms = 60_000).await?;
     pool.propose(add_coin(sample_coin(), sample_coin_settings()))?;
     pool.in_coin(SAMPLE_COIN, || {
         pool.propose(change_settings(Settings {
-            gateway: Some(Box::new(terms("JPY"))),
+            gateway: Some(Box::new(gateway_settings("JPY"))),
             ..sample_coin_settings()
         }))?;
         set_price(&pool, "JPY", 5_000)?;
@@ -204,8 +205,8 @@ async fn with_yen() -> Result<TestPool> {
     Ok(pool)
 }
 
-async fn read(who: &Browser, path: &str) -> Result<Value> {
-    who.get(path).await?.expect(200)
+async fn read(browser: &Browser, path: &str) -> Result<Value> {
+    browser.get(path).await?.expect(200)
 }
 
 /// Returns the values of the given fields as a JSON array.

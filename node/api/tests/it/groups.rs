@@ -1,8 +1,8 @@
 //! Worker groups and private worker names over HTTP.
 
-mod figures;
 mod overview;
 mod states;
+mod stats;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::command::command::Body;
@@ -28,11 +28,11 @@ pub async fn farm() -> Result<(TestPool, Browser)> {
     Ok((pool, farm))
 }
 
-pub async fn make(who: &Browser, name: &str, prefixes: &[&str]) -> Result<u64> {
+pub async fn create_group(browser: &Browser, name: &str, prefixes: &[&str]) -> Result<u64> {
     let prefixes: Vec<_> = prefixes.iter().map(|text| json!({ "text": text })).collect();
     let group = json!({ "name": name, "prefixes": prefixes });
-    let made = who.post(GROUPS, group).await?.expect(201)?;
-    made["id"].as_u64().context("no id")
+    let created = browser.post(GROUPS, group).await?.expect(201)?;
+    created["id"].as_u64().context("no id")
 }
 
 /// Proposes a command with the pool clock's current time.
@@ -54,9 +54,14 @@ fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
 }
 
 /// Credits one share to each worker.
-fn work(pool: &TestPool, miner: &str, workers: &[impl AsRef<str>], difficulty: u64) -> Result<()> {
-    for some in workers.chunks(1_000) {
-        let shares = some.iter().map(|name| share(miner, name.as_ref(), difficulty));
+fn credit_workers(
+    pool: &TestPool,
+    miner: &str,
+    workers: &[impl AsRef<str>],
+    difficulty: u64,
+) -> Result<()> {
+    for chunk in workers.chunks(1_000) {
+        let shares = chunk.iter().map(|name| share(miner, name.as_ref(), difficulty));
         let batch =
             BatchId { node_id: 2, epoch: 1, sequence: pool.cluster.proposal_count() as u64 };
         let credit =
@@ -66,51 +71,52 @@ fn work(pool: &TestPool, miner: &str, workers: &[impl AsRef<str>], difficulty: u
     Ok(())
 }
 
-async fn listed(who: &Browser, query: &str) -> Result<Value> {
-    let page = who.get(&format!("{WORKERS}?{query}")).await?.expect(200)?;
+async fn list_workers(browser: &Browser, query: &str) -> Result<Value> {
+    let page = browser.get(&format!("{WORKERS}?{query}")).await?.expect(200)?;
     Ok(column(&page["items"], "name"))
 }
 
-async fn members(who: &Browser, group: u64) -> Result<Value> {
-    listed(who, &format!("group={group}")).await
+async fn members(browser: &Browser, group: u64) -> Result<Value> {
+    list_workers(browser, &format!("group={group}")).await
 }
 
-async fn change(who: &Browser, workers: &[(&str, &str)], mut change: Value) -> Result<u16> {
-    let named = |(address, worker): &(&str, &str)| json!({ "address": address, "worker": worker });
-    change["workers"] = workers.iter().map(named).collect();
-    Ok(who.patch(WORKERS, change).await?.status)
+async fn change(browser: &Browser, workers: &[(&str, &str)], mut change: Value) -> Result<u16> {
+    let to_json =
+        |(address, worker): &(&str, &str)| json!({ "address": address, "worker": worker });
+    change["workers"] = workers.iter().map(to_json).collect();
+    Ok(browser.patch(WORKERS, change).await?.status)
 }
 
 #[tokio::test]
-async fn a_token_makes_fills_renames_and_deletes_a_group_over_two_addresses() -> Result<()> {
+async fn token_creates_fills_renames_and_deletes_multi_address_group() -> Result<()> {
     let (_pool, farm) = farm().await?;
-    let program = farm.token(false).await?;
-    let id = make(&program, " North ", &["new-"]).await?;
+    let token_client = farm.token(false).await?;
+    let id = create_group(&token_client, " North ", &["new-"]).await?;
     assert!(id < 1 << 53, "JavaScript would round {id}");
     let both = [(ALICE, "attic"), (" XET:BOB ", "rig")];
-    assert_eq!(change(&program, &both, json!({ "group": id })).await?, 204);
-    assert_eq!(members(&program, id).await?, json!(["attic", "rig"]));
-    assert_eq!(members(&program, 0).await?, json!(["garage"]));
+    assert_eq!(change(&token_client, &both, json!({ "group": id })).await?, 204);
+    assert_eq!(members(&token_client, id).await?, json!(["attic", "rig"]));
+    assert_eq!(members(&token_client, 0).await?, json!(["garage"]));
 
     let path = format!("{GROUPS}/{id}");
-    program.patch(&path, json!({ "name": "<b>Süd</b>" })).await?.expect(204)?;
+    token_client.patch(&path, json!({ "name": "<b>Süd</b>" })).await?.expect(204)?;
     let groups = farm.get(GROUPS).await?.expect(200)?;
     assert_eq!(groups["items"][0]["name"], "<b>Süd</b>");
     assert_eq!(groups["items"][0]["prefixes"][0]["text"], "new-");
 
-    program.delete(&path).await?.expect(204)?;
-    program.delete(&path).await?.expect(404)?;
+    token_client.delete(&path).await?.expect(204)?;
+    token_client.delete(&path).await?.expect(404)?;
     assert_eq!(members(&farm, 0).await?, json!(["attic", "garage", "rig"]));
     Ok(())
 }
 
 #[tokio::test]
-async fn the_longest_prefix_takes_new_workers_unless_they_were_placed_by_hand() -> Result<()> {
+async fn longest_prefix_wins_unless_worker_is_assigned_manually() -> Result<()> {
     let (pool, farm) = farm().await?;
-    let racks = make(&farm, "Racks", &[" RACK* "]).await?;
-    let second = make(&farm, "Second", &["rack2-"]).await?;
-    work(&pool, ALICE, &["rack1-a", "Rack2-a"], 10)?;
-    work(&pool, BOB, &["rack2-b"], 10)?;
+    let racks = create_group(&farm, "Racks", &[" RACK* "]).await?;
+    let second = create_group(&farm, "Second", &["rack2-"]).await?;
+    credit_workers(&pool, ALICE, &["rack1-a", "Rack2-a"], 10)?;
+    credit_workers(&pool, BOB, &["rack2-b"], 10)?;
     assert_eq!(members(&farm, racks).await?, json!(["rack1-a"]));
     assert_eq!(members(&farm, second).await?, json!(["Rack2-a", "rack2-b"]));
 
@@ -126,10 +132,9 @@ async fn the_longest_prefix_takes_new_workers_unless_they_were_placed_by_hand() 
 }
 
 #[tokio::test]
-async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_else() -> Result<()>
-{
+async fn groups_and_private_names_are_visible_only_to_account_and_links() -> Result<()> {
     let (pool, farm) = farm().await?;
-    let id = make(&farm, "North", &["attic"]).await?;
+    let id = create_group(&farm, "North", &["attic"]).await?;
     let attic = [(ALICE, "attic")];
     change(&farm, &attic, json!({ "private_name": "Über Oma" })).await?;
     let (link, other) = (farm.link().await?, pool.register("other").await?);
@@ -144,8 +149,8 @@ async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_e
         other.get(&path).await?.expect(404)?;
         pool.problem(&path, 401).await?;
     }
-    assert_eq!(listed(&link, "search=über").await?, json!(["attic"]));
-    assert_eq!(listed(&other, "search=über").await?, json!([]));
+    assert_eq!(list_workers(&link, "search=über").await?, json!(["attic"]));
+    assert_eq!(list_workers(&other, "search=über").await?, json!([]));
     let public = pool.json(&format!("/api/v1/miners/{ALICE}/workers")).await?;
     assert!(!public.to_string().contains("Oma"));
     let export = farm.get("/api/v1/account/export").await?.expect(200)?.to_string();
@@ -159,31 +164,31 @@ async fn groups_and_private_names_are_read_by_the_accounts_links_and_by_nobody_e
 }
 
 #[tokio::test]
-async fn old_machines_are_cleared_away_at_once_and_back_with_their_next_share() -> Result<()> {
+async fn cleared_workers_reappear_with_their_next_share() -> Result<()> {
     let (pool, farm) = farm().await?;
     pool.clock.advance(2 * HOUR_MS);
-    work(&pool, ALICE, &["garage"], 10)?;
-    assert_eq!(listed(&farm, "only=offline").await?, json!(["attic", "rig"]));
+    credit_workers(&pool, ALICE, &["garage"], 10)?;
+    assert_eq!(list_workers(&farm, "only=offline").await?, json!(["attic", "rig"]));
     let before = farm.get(GROUPS).await?.expect(200)?;
     let old = json!({ "silent_since_ms": pool.clock.now_ms() - HOUR_MS });
     farm.put(&format!("{WORKERS}/cleared"), old).await?.expect(204)?;
-    assert_eq!(listed(&farm, "").await?, json!(["garage"]));
+    assert_eq!(list_workers(&farm, "").await?, json!(["garage"]));
     let after = &farm.get(GROUPS).await?.expect(200)?["ungrouped"];
     assert_eq!(after["workers"], json!({ "active": 1, "offline": 0, "banned": 0 }));
     assert_eq!(after["cleared"], 2);
     assert_eq!(after["work"], before["ungrouped"]["work"]);
 
-    work(&pool, BOB, &["rig"], 10)?;
-    assert_eq!(listed(&farm, "only=cleared").await?, json!(["attic"]));
+    credit_workers(&pool, BOB, &["rig"], 10)?;
+    assert_eq!(list_workers(&farm, "only=cleared").await?, json!(["attic"]));
     change(&farm, &[(ALICE, "attic")], json!({ "is_cleared": false })).await?;
-    assert_eq!(listed(&farm, "").await?, json!(["attic", "garage", "rig"]));
+    assert_eq!(list_workers(&farm, "").await?, json!(["attic", "garage", "rig"]));
     Ok(())
 }
 
 #[tokio::test]
-async fn pages_have_every_worker_of_every_address_once() -> Result<()> {
+async fn pagination_lists_every_worker_of_every_address_once() -> Result<()> {
     let (pool, farm) = farm().await?;
-    work(&pool, BOB, &["", "attic"], 10)?;
+    credit_workers(&pool, BOB, &["", "attic"], 10)?;
     let mut query = String::new();
     for name in ["attic", "garage", "", "attic", "rig"] {
         let page = farm.get(&format!("{WORKERS}?limit=1{query}")).await?.expect(200)?;
@@ -195,9 +200,9 @@ async fn pages_have_every_worker_of_every_address_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn what_cannot_be_used_is_refused_with_its_cause_and_stays_out_of_the_log() -> Result<()> {
+async fn invalid_requests_are_rejected_with_cause_and_not_proposed() -> Result<()> {
     let (pool, farm) = farm().await?;
-    let id = make(&farm, "North", &["n-"]).await?;
+    let id = create_group(&farm, "North", &["n-"]).await?;
     let proposals = pool.cluster.proposal_count();
     let with = |prefix| json!({ "name": "South", "prefixes": [prefix] });
     for (group, status, cause) in [
@@ -213,14 +218,14 @@ async fn what_cannot_be_used_is_refused_with_its_cause_and_stays_out_of_the_log(
         assert!(problem["detail"].to_string().contains(cause), "{problem}");
     }
     let (rig, into) = ((BOB, "rig"), json!({ "group": id }));
-    for (workers, asked, status) in [
+    for (workers, request, status) in [
         (vec![], into.clone(), 400),
         (vec![rig; 1_001], into.clone(), 400),
         (vec![rig, (BOB, "typo")], into, 409),
         (vec![rig], json!({}), 400),
         (vec![rig], json!({ "group": id, "by_prefix": true }), 400),
     ] {
-        assert_eq!(change(&farm, &workers, asked).await?, status);
+        assert_eq!(change(&farm, &workers, request).await?, status);
     }
     farm.get(&format!("{GROUPS}?address=xet:x")).await?.expect(400)?;
     farm.get(&format!("{GROUPS}/North/series")).await?.expect(400)?;

@@ -15,14 +15,14 @@ async fn readiness(pool: &TestPool) -> anyhow::Result<(u16, Value)> {
 }
 
 /// Polls until readiness has the given status, because quorum confirmations are cached briefly.
-async fn readiness_becomes(pool: &TestPool, status: u16) -> anyhow::Result<Value> {
+async fn wait_for_readiness(pool: &TestPool, status: u16) -> anyhow::Result<Value> {
     let deadline = Instant::now() + Duration::from_secs(10);
     loop {
-        let (seen, body) = readiness(pool).await?;
-        if seen == status {
+        let (actual, body) = readiness(pool).await?;
+        if actual == status {
             return Ok(body);
         }
-        anyhow::ensure!(Instant::now() < deadline, "still {seen}: {body}");
+        anyhow::ensure!(Instant::now() < deadline, "still {actual}: {body}");
     }
 }
 
@@ -33,20 +33,20 @@ fn unmet(body: &Value) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_node_is_ready_when_every_condition_holds() -> anyhow::Result<()> {
+async fn node_is_ready_when_all_conditions_are_met() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let (status, body) = readiness(&pool).await?;
     assert_eq!((status, unmet(&body)), (503, vec!["ledger_readable"]), "not set up");
 
     pool.set_up()?;
-    let body = readiness_becomes(&pool, 200).await?;
+    let body = wait_for_readiness(&pool, 200).await?;
     assert_eq!(body["ready"], true);
     let names: Vec<_> = body["conditions"].as_array().expect("conditions").iter().collect();
     assert_eq!(names.len(), 8, "{body}");
 
-    *pool.facts.template_fresh.lock().expect("lock") =
+    *pool.info.template_fresh.lock().expect("lock") =
         Condition::new("template_fresh", false, "61 s old, at most 60 s are allowed");
-    let body = readiness_becomes(&pool, 503).await?;
+    let body = wait_for_readiness(&pool, 503).await?;
     assert_eq!(unmet(&body), ["template_fresh"]);
     assert!(body.to_string().contains("61 s old"));
     Ok(())
@@ -56,15 +56,15 @@ async fn a_node_is_ready_when_every_condition_holds() -> anyhow::Result<()> {
 async fn readiness_follows_leader_and_quorum() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     pool.cluster.set_leadership(Leadership { node_id: 1, term: 2, leader_id: None });
-    assert_eq!(unmet(&readiness_becomes(&pool, 503).await?), ["leader_known"]);
+    assert_eq!(unmet(&wait_for_readiness(&pool, 503).await?), ["leader_known"]);
     pool.cluster.set_leadership(Leadership { node_id: 1, term: 3, leader_id: Some(2) });
-    readiness_becomes(&pool, 200).await?;
+    wait_for_readiness(&pool, 200).await?;
     pool.cluster.fail_linearize("two of three nodes do not answer");
-    let body = readiness_becomes(&pool, 503).await?;
+    let body = wait_for_readiness(&pool, 503).await?;
     assert_eq!(unmet(&body), ["quorum_confirmed"]);
     assert!(body.to_string().contains("two of three nodes do not answer"));
     pool.cluster.heal();
-    readiness_becomes(&pool, 200).await?;
+    wait_for_readiness(&pool, 200).await?;
     Ok(())
 }
 
@@ -74,7 +74,7 @@ async fn liveness_does_not_depend_on_the_cluster() -> anyhow::Result<()> {
     pool.cluster.set_leadership(Leadership { node_id: 1, term: 2, leader_id: None });
     pool.cluster.fail_linearize("nobody answers");
     assert_eq!(pool.get("/livez").await?.status(), 200);
-    *pool.facts.liveness.lock().expect("lock") =
+    *pool.info.liveness.lock().expect("lock") =
         Condition::new("main_loop", false, "has not ticked for 12 s");
     let response = pool.get("/livez").await?;
     assert_eq!(response.status(), 503);
@@ -92,15 +92,14 @@ async fn min_index_waits_until_the_index_is_applied() -> anyhow::Result<()> {
     let path = format!("/api/v1/miners/{ALICE}?min_index={}", index + 1);
     let waiting = pool.json(&path);
     let crediting = async { pool.credit(ALICE, "garage", 100) };
-    let (answer, credited) = tokio::join!(waiting, crediting);
+    let (response, credited) = tokio::join!(waiting, crediting);
     credited?;
-    assert_eq!(answer?["shares"], 1);
+    assert_eq!(response?["shares"], 1);
     Ok(())
 }
 
 #[tokio::test]
-async fn min_index_that_is_not_reached_is_a_problem_that_says_how_far_the_node_is()
--> anyhow::Result<()> {
+async fn unreached_min_index_returns_problem_with_current_index() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.min_index_timeout_ms = 20).await?;
     pool.set_up()?;
     let response = pool.get("/api/v1/blocks?min_index=1000000").await?;

@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_api::PayoutFacts;
+use raftpool_api::PayoutInfo;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{OrphanBlock, PausePayouts, ReleasePayout, Scheme};
 use raftpool_ledger::testing::{record_block, sample_share, settle_block};
 use serde_json::{Value, json};
 
-use crate::incentives::{SUNDAY, pass_days, rules, set_rules};
-use crate::owners::{change, session_of};
+use crate::incentives::{SUNDAY, advance_days, rules, set_rules};
+use crate::owners::{change, create_session};
 use crate::support::{ALICE, BOB, TestPool, decimal};
 
 const DEADLINE: Duration = Duration::from_secs(60);
@@ -60,7 +60,7 @@ async fn pool_with_alice_everywhere() -> Result<TestPool> {
     pool.propose(settle_block([7; 32], 200_000_000, 207))?;
     pool.record_block_worth(8, 1_000_000)?;
     pool.confirm(2)?;
-    pass_days(&pool, 3)?;
+    advance_days(&pool, 3)?;
     pool.credit(ALICE, "garage", 200)?;
 
     let reason = format!("cannot pay {ALICE}: see payee:{ALICE}, ({ALICE}).");
@@ -81,20 +81,20 @@ async fn pool_with_alice_everywhere() -> Result<TestPool> {
         reason: reason.clone(),
         ..PausePayouts::default()
     }))?;
-    *pool.facts.payout.lock().expect("no panic") =
-        PayoutFacts { status: reason.clone(), alarms: vec![reason] };
+    *pool.info.payout.lock().expect("no panic") =
+        PayoutInfo { status: reason.clone(), alarms: vec![reason] };
     Ok(pool)
 }
 
 async fn hide_alice(pool: &TestPool) -> Result<()> {
-    let session = session_of(pool, ALICE).await?;
+    let session = create_session(pool, ALICE).await?;
     let response = change(pool, &session, json!({"is_hidden": true})).await?;
     response.error_for_status()?;
     Ok(())
 }
 
 /// Expands a path template for each of the pool's blocks or payouts, with Bob as the miner.
-fn instances(template: &str) -> BTreeSet<String> {
+fn expand_path(template: &str) -> BTreeSet<String> {
     let instance = |number: u8| {
         let parts = template.split('/').map(|part| match part {
             "{address}" => BOB.to_owned(),
@@ -158,7 +158,7 @@ async fn events(pool: &TestPool) -> Result<String> {
 }
 
 /// Returns the endpoints that reveal Alice's address to a client that does not already know it.
-async fn naming_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
+async fn endpoints_exposing_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
     let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;
     let documented = document["paths"].as_object().context("paths")?.iter();
     let documented = documented.map(|(template, item)| (template.as_str(), &item["get"]));
@@ -170,7 +170,7 @@ async fn naming_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
         if template == "/api/v1/events" {
             (text, has_data) = (events(pool).await?, true);
         } else {
-            for path in instances(template) {
+            for path in expand_path(template) {
                 let (is_success, pages) = pages(pool, &path, operation).await?;
                 has_data |= is_success;
                 text += &pages;
@@ -189,9 +189,9 @@ async fn naming_alice(pool: &TestPool) -> Result<BTreeSet<String>> {
 }
 
 #[tokio::test]
-async fn no_public_response_has_the_address_of_a_hidden_miner() -> Result<()> {
+async fn no_public_response_exposes_hidden_address() -> Result<()> {
     let pool = pool_with_alice_everywhere().await?;
-    let before = naming_alice(&pool).await?;
+    let before = endpoints_exposing_alice(&pool).await?;
     for endpoint in [
         "blocks",
         "blocks/{hash}/proof",
@@ -212,7 +212,7 @@ async fn no_public_response_has_the_address_of_a_hidden_miner() -> Result<()> {
     }
     assert!(before.contains("/readyz"));
     hide_alice(&pool).await?;
-    assert_eq!(naming_alice(&pool).await?, BTreeSet::new());
+    assert_eq!(endpoints_exposing_alice(&pool).await?, BTreeSet::new());
     let payouts = pool.json("/api/v1/pool").await?["payouts"].take();
     let redacted = "cannot pay [hidden]: see payee:[hidden], ([hidden]).";
     assert_eq!(payouts["paused_reason"], redacted);
@@ -220,7 +220,7 @@ async fn no_public_response_has_the_address_of_a_hidden_miner() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_hidden_miner_verifies_their_own_portion_and_the_other_rows_stay() -> Result<()> {
+async fn hidden_miner_can_verify_own_portion_and_other_rows_are_unchanged() -> Result<()> {
     let pool = pool_with_alice_everywhere().await?;
     let block = format!("/api/v1/blocks/{}", "06".repeat(32));
     let paths = [
@@ -237,13 +237,13 @@ async fn a_hidden_miner_verifies_their_own_portion_and_the_other_rows_stay() -> 
         let rows = rows.as_array().context("items")?.iter();
         let (own, others): (Vec<_>, Vec<_>) = rows.partition(|row| row["miner"] == ALICE);
         assert_eq!((own.len(), others.len()), (1, 2), "{path}");
-        for (query, wanted) in [
+        for (query, expected) in [
             ("limit=2".to_owned(), json!(others)),
             (format!("miner={ALICE}"), json!(own)),
             ("miner=xet:nobody".to_owned(), json!([])),
         ] {
             let page = pool.json(&format!("{path}{query}")).await?;
-            assert_eq!(page["items"], wanted, "{path}{query}");
+            assert_eq!(page["items"], expected, "{path}{query}");
             assert!(page["next_after"].is_null(), "{path}{query}");
         }
     }

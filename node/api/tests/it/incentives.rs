@@ -1,8 +1,8 @@
 //! Fee tiers, referrals and bonuses over HTTP. The expected values are derived from the
 //! documentation.
 
-mod books;
-mod figures;
+mod accounting;
+mod amounts;
 mod privacy;
 mod referrals;
 
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::browser::{Browser, PASSWORD, Reply};
 use crate::groups::column;
-use crate::owners::{path_of, session_of};
+use crate::owners::{create_session, miner_path};
 use crate::support::{ALICE, BOB, NOW_MS, TestPool, decimal, keys};
 
 const ANNA: &str = "xet:anna";
@@ -64,7 +64,7 @@ pub fn set_rules(pool: &TestPool, rules: Option<Incentives>) -> Result<()> {
 }
 
 /// Advances the clock day by day and completes each day's credit run.
-pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
+pub fn advance_days(pool: &TestPool, days: u64) -> Result<()> {
     for _ in 0..days {
         pool.clock.advance(DAY_MS);
         while LedgerView::new(&pool.cluster.state()).is_credit_due(pool.clock.now_ms())? {
@@ -75,17 +75,17 @@ pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
 }
 
 /// A pool in which each of [`MINERS`] has mined once.
-struct Scene {
+struct IncentivesFixture {
     pool: TestPool,
     /// The account that owns Alice and Anna. Its commissions are paid to Alice.
     farm: Browser,
     code: String,
 }
 
-impl Scene {
+impl IncentivesFixture {
     async fn new() -> Result<Self> {
         let first = TestPool::empty().await?;
-        let pool = first.beside(keys(), |_| {}, |cluster| cluster).await?;
+        let pool = first.add_node(keys(), |_| {}, |cluster| cluster).await?;
         pool.set_up()?;
         pool.propose(finalize_version(1))?;
         set_rules(&pool, Some(rules()))?;
@@ -95,31 +95,31 @@ impl Scene {
         let farm = pool.register("farm").await?;
         farm.own("farm", ALICE).await?;
         farm.own("farm", ANNA).await?;
-        let made = farm.put(REFERRER, json!({"payee": ALICE})).await?;
-        let code = serde_json::from_value(made.expect(200)?["referrer"]["code"].take())?;
+        let created = farm.put(REFERRER, json!({"payee": ALICE})).await?;
+        let code = serde_json::from_value(created.expect(200)?["referrer"]["code"].take())?;
         Ok(Self { pool, farm, code })
     }
 
     /// Like [`Self::new`], but with one referred miner and the clock advanced to Monday.
     async fn credited(referred: &str) -> Result<Self> {
-        let scene = Self::new().await?;
-        bind(&scene.owner(referred).await?, referred, &scene.code).await?.expect(200)?;
-        pass_days(&scene.pool, 3)?;
-        scene.farm.log_in("farm", PASSWORD).await?.expect(201)?;
-        Ok(scene)
+        let fixture = Self::new().await?;
+        bind(&fixture.owner(referred).await?, referred, &fixture.code).await?.expect(200)?;
+        advance_days(&fixture.pool, 3)?;
+        fixture.farm.log_in("farm", PASSWORD).await?.expect(201)?;
+        Ok(fixture)
     }
 
     /// Returns a browser with a new wallet session for `address`.
     async fn owner(&self, address: &str) -> Result<Browser> {
-        Ok(self.farm.bearing(&session_of(&self.pool, address).await?))
+        Ok(self.farm.with_bearer(&create_session(&self.pool, address).await?))
     }
 
-    async fn public(&self, path: &str) -> Result<Value> {
+    async fn read_public(&self, path: &str) -> Result<Value> {
         read(&self.pool.browser(), &format!("/api/v1/{path}")).await
     }
 
-    async fn of_miner(&self, address: &str, rest: &str) -> Result<Value> {
-        self.public(&format!("miners/{address}/{rest}")).await
+    async fn read_miner(&self, address: &str, rest: &str) -> Result<Value> {
+        self.read_public(&format!("miners/{address}/{rest}")).await
     }
 }
 
@@ -136,13 +136,13 @@ fn work(hashrate: u64) -> u64 {
     hashrate * 30 * 86_400
 }
 
-async fn bind(who: &Browser, address: &str, code: &str) -> Result<Reply> {
-    who.put(&path_of(address, "referral"), json!({"code": code})).await
+async fn bind(browser: &Browser, address: &str, code: &str) -> Result<Reply> {
+    browser.put(&miner_path(address, "referral"), json!({"code": code})).await
 }
 
 /// Returns the response body without `index` and `ledger_time_ms`.
-async fn read(who: &Browser, path: &str) -> Result<Value> {
-    let mut body = who.get(path).await?.expect(200)?;
+async fn read(browser: &Browser, path: &str) -> Result<Value> {
+    let mut body = browser.get(path).await?.expect(200)?;
     if let Some(fields) = body.as_object_mut() {
         fields.retain(|name, _| name != "index" && name != "ledger_time_ms");
     }

@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 use crate::socket::AdminSocket;
 
 /// An admin socket over a scripted cluster.
-struct Desk {
+struct Fixture {
     socket: AdminSocket,
 }
 
-impl Desk {
+impl Fixture {
     async fn open() -> anyhow::Result<Self> {
         let socket = AdminSocket::over(&Arc::new(MemoryCluster::new())).await?;
         Ok(Self { socket })
@@ -23,12 +23,12 @@ impl Desk {
 
     async fn post(&self, name: &str, body: Value) -> anyhow::Result<(u16, Value)> {
         let path = format!("/admin/v1/cluster/{name}");
-        self.socket.ask_unindexed(Method::POST, &path, Some(&body)).await
+        self.socket.request_unindexed(Method::POST, &path, Some(&body)).await
     }
 
-    fn asked(&self) -> Vec<MemberChange> {
-        let asked = self.socket.control.asked.lock();
-        asked.unwrap_or_else(PoisonError::into_inner).clone()
+    fn requested_changes(&self) -> Vec<MemberChange> {
+        let requested_changes = self.socket.control.requested.lock();
+        requested_changes.unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
@@ -37,21 +37,21 @@ fn body(change: Value) -> Value {
 }
 
 #[tokio::test]
-async fn changes_are_passed_on_and_told_in_words() -> anyhow::Result<()> {
-    let desk = Desk::open().await?;
+async fn changes_are_forwarded_and_result_is_described() -> anyhow::Result<()> {
+    let fixture = Fixture::open().await?;
     let add = json!({"kind": "add", "node_id": 2, "address": "node-2:5078"});
-    let (status, answer) = desk.post("add", body(add)).await?;
-    ensure!(status == 200 && answer == json!({"is_done": true, "detail": "done"}), "{answer}");
+    let (status, response) = fixture.post("add", body(add)).await?;
+    ensure!(status == 200 && response == json!({"is_done": true, "detail": "done"}), "{response}");
     let replace = json!({
         "kind": "replace", "old_node_id": 2, "new_node_id": 4, "address": "node-4:5078",
     });
-    let (status, answer) = desk.post("replace", body(replace)).await?;
-    ensure!(status == 200 && answer["is_done"] == json!(false), "{answer}");
+    let (status, response) = fixture.post("replace", body(replace)).await?;
+    ensure!(status == 200 && response["is_done"] == json!(false), "{response}");
     let check = json!({"kind": "finalize", "is_check": true});
     let finalize = json!({"kind": "finalize", "reason": "all are upgraded"});
     for change in [check, finalize] {
-        let (status, answer) = desk.post("finalize", body(change)).await?;
-        ensure!(status == 200, "{answer}");
+        let (status, response) = fixture.post("finalize", body(change)).await?;
+        ensure!(status == 200, "{response}");
     }
     let finalize =
         |is_check, reason: &str| MemberChange::Finalize { is_check, reason: reason.into() };
@@ -61,28 +61,28 @@ async fn changes_are_passed_on_and_told_in_words() -> anyhow::Result<()> {
         finalize(true, ""),
         finalize(false, "all are upgraded"),
     ];
-    ensure!(desk.asked() == expected, "{:?}", desk.asked());
+    ensure!(fixture.requested_changes() == expected, "{:?}", fixture.requested_changes());
     Ok(())
 }
 
 #[tokio::test]
-async fn refusals_say_whether_anything_may_have_changed() -> anyhow::Result<()> {
-    let desk = Desk::open().await?;
+async fn errors_distinguish_rejected_from_unknown_outcome() -> anyhow::Result<()> {
+    let fixture = Fixture::open().await?;
     let remove = json!({"kind": "remove", "node_id": 1});
-    let (status, answer) = desk.post("remove", body(remove)).await?;
-    ensure!(status == 409 && answer["detail"] == json!("the only voter"), "{answer}");
+    let (status, response) = fixture.post("remove", body(remove)).await?;
+    ensure!(status == 409 && response["detail"] == json!("the only voter"), "{response}");
     let transfer = json!({"kind": "transfer", "node_id": 2});
-    let (status, answer) = desk.post("transfer", body(transfer)).await?;
-    ensure!(status == 503 && answer["code"] == json!("not_accepted"), "{answer}");
+    let (status, response) = fixture.post("transfer", body(transfer)).await?;
+    ensure!(status == 503 && response["code"] == json!("not_accepted"), "{response}");
     let promote = json!({"kind": "promote", "node_ids": [2]});
-    let (status, answer) = desk.post("promote", body(promote)).await?;
-    ensure!(status == 504 && answer["code"] == json!("outcome_unknown"), "{answer}");
+    let (status, response) = fixture.post("promote", body(promote)).await?;
+    ensure!(status == 504 && response["code"] == json!("outcome_unknown"), "{response}");
     Ok(())
 }
 
 #[tokio::test]
-async fn a_body_that_does_not_fit_asks_for_nothing() -> anyhow::Result<()> {
-    let desk = Desk::open().await?;
+async fn invalid_body_requests_no_change() -> anyhow::Result<()> {
+    let fixture = Fixture::open().await?;
     let add = json!({"kind": "add", "node_id": 2, "address": "node-2:5078"});
     let wrong = [
         ("remove", body(add.clone())),
@@ -94,37 +94,38 @@ async fn a_body_that_does_not_fit_asks_for_nothing() -> anyhow::Result<()> {
         ("add", json!({"author": "otto", "change": add, "reason": "?"})),
     ];
     for (name, body) in wrong {
-        let (status, answer) = desk.post(name, body.clone()).await?;
-        ensure!((400..500).contains(&status), "{body}: {status} {answer}");
+        let (status, response) = fixture.post(name, body.clone()).await?;
+        ensure!((400..500).contains(&status), "{body}: {status} {response}");
     }
-    ensure!(desk.asked().is_empty(), "{:?}", desk.asked());
-    let (found, status) = desk.socket.ask_unindexed(Method::GET, "/admin/v1/cluster", None).await?;
+    ensure!(fixture.requested_changes().is_empty(), "{:?}", fixture.requested_changes());
+    let (found, status) =
+        fixture.socket.request_unindexed(Method::GET, "/admin/v1/cluster", None).await?;
     ensure!(found == 200, "{found} {status}");
     ensure!(status["next_node_id"] == json!(2), "{status}");
     Ok(())
 }
 
 #[tokio::test]
-async fn a_drain_is_passed_on_and_its_refusal_told() -> anyhow::Result<()> {
-    let desk = Desk::open().await?;
+async fn drain_is_forwarded_and_rejection_is_reported() -> anyhow::Result<()> {
+    let fixture = Fixture::open().await?;
     let post = async |path: &str, body: Value| {
         let path = format!("/admin/v1/node/{path}");
-        desk.socket.ask_unindexed(Method::POST, &path, Some(&body)).await
+        fixture.socket.request_unindexed(Method::POST, &path, Some(&body)).await
     };
     let (status, problem) = post("drain", json!({"author": "otto"})).await?;
     assert_eq!((status, &problem["code"]), (409, &json!("members_refused")));
     ensure!(problem["detail"] == "node 2 is being drained", "{problem}");
 
     let forced = json!({"author": "otto", "over_ms": 1500, "is_forced": true});
-    let (status, answer) = post("drain", forced).await?;
-    assert_eq!(status, 200, "{answer}");
-    ensure!(answer["drain_phase"] == "leaving over Some(1.5s)", "{answer}");
-    let look = desk.socket.ask_unindexed(Method::GET, "/admin/v1/node", None);
-    assert_eq!(look.await?.1, answer);
+    let (status, response) = post("drain", forced).await?;
+    assert_eq!(status, 200, "{response}");
+    ensure!(response["drain_phase"] == "leaving over Some(1.5s)", "{response}");
+    let get_node = fixture.socket.request_unindexed(Method::GET, "/admin/v1/node", None);
+    assert_eq!(get_node.await?.1, response);
 
     let long = json!({"author": "otto", "over_ms": 86_400_001, "is_forced": true});
     assert_eq!(post("drain", long).await?.0, 400);
-    let (_, answer) = post("undrain", json!({"author": "otto"})).await?;
-    ensure!(answer["drain_phase"].is_null(), "{answer}");
+    let (_, response) = post("undrain", json!({"author": "otto"})).await?;
+    ensure!(response["drain_phase"].is_null(), "{response}");
     Ok(())
 }

@@ -28,7 +28,7 @@ pub fn parse(text: &str) -> anyhow::Result<BTreeMap<String, f64>> {
 }
 
 #[tokio::test]
-async fn metrics_say_what_the_books_say() -> anyhow::Result<()> {
+async fn metrics_match_ledger() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     pool.record_late_block(6, 3)?;
     pool.settle_block(6, 500)?;

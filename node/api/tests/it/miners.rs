@@ -29,7 +29,7 @@ async fn echo(ConnectInfo(peer): ConnectInfo<SocketAddr>, upgrade: WebSocketUpgr
 }
 
 #[tokio::test]
-async fn an_upgraded_connection_is_the_miners_side_and_outlives_the_api() -> anyhow::Result<()> {
+async fn upgraded_connection_has_peer_address_and_outlives_api() -> anyhow::Result<()> {
     let pool = TestPool::with_miners(|_| {}, Router::new().route("/echo", get(echo))).await?;
     let url = pool.url("/echo").replacen("http", "ws", 1);
     let (mut socket, _) = tokio_tungstenite::connect_async(url).await?;
@@ -37,35 +37,35 @@ async fn an_upgraded_connection_is_the_miners_side_and_outlives_the_api() -> any
         anyhow::bail!("not plain");
     };
     let own = stream.local_addr()?.to_string();
-    let said = socket.next().await.context("closed")??;
-    assert_eq!(said.to_text()?, own, "the socket's own address");
+    let received = socket.next().await.context("closed")??;
+    assert_eq!(received.to_text()?, own, "the socket's own address");
 
     let unknown = reqwest::get(pool.url("/api/v1/further")).await?;
     assert_eq!(unknown.status(), 404, "the API's other paths are as before");
     pool.server.shutdown().await;
     socket.send(Message::text("still there?")).await?;
-    let said = socket.next().await.context("closed")??;
-    assert_eq!(said.to_text()?, "still there?");
+    let received = socket.next().await.context("closed")??;
+    assert_eq!(received.to_text()?, "still there?");
     Ok(())
 }
 
-async fn visitor(ConnectInfo(peer): ConnectInfo<SocketAddr>) -> String {
+async fn peer_ip(ConnectInfo(peer): ConnectInfo<SocketAddr>) -> String {
     peer.ip().to_string()
 }
 
 /// Otherwise all miners would share one miner's connection counts, rejections and bans.
 #[tokio::test]
-async fn miners_behind_a_named_proxy_are_told_apart() -> anyhow::Result<()> {
-    let miners = || Router::new().route("/visitor", get(visitor));
+async fn miners_behind_trusted_proxy_have_their_own_address() -> anyhow::Result<()> {
+    let miners = || Router::new().route("/visitor", get(peer_ip));
     let headers = [("x-forwarded-for", "192.0.2.7")];
     let pool = TestPool::with_miners(|_| {}, miners()).await?;
     let seen = pool.get_with("/visitor", &headers).await?.text().await?;
     assert_eq!(seen, "127.0.0.1", "anybody can send the header");
 
-    let name_proxy = |config: &mut ApiConfig| {
+    let trust_proxy = |config: &mut ApiConfig| {
         config.proxied_from = vec!["127.0.0.0/8".parse().expect("a network")];
     };
-    let pool = TestPool::with_miners(name_proxy, miners()).await?;
+    let pool = TestPool::with_miners(trust_proxy, miners()).await?;
     let seen = pool.get_with("/visitor", &headers).await?.text().await?;
     assert_eq!(seen, "192.0.2.7");
     Ok(())

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::support::{ALICE, BOB, TestPool};
 
-pub fn path_of(address: &str, rest: &str) -> String {
+pub fn miner_path(address: &str, rest: &str) -> String {
     format!("/api/v1/miners/{address}/{rest}")
 }
 
@@ -34,7 +34,7 @@ pub async fn send(
     Ok(request.send().await?)
 }
 
-pub async fn code_of(response: Response) -> anyhow::Result<(u16, String)> {
+pub async fn status_and_code(response: Response) -> anyhow::Result<(u16, String)> {
     let status = response.status().as_u16();
     let body: Value = response.json().await?;
     let code = body["code"].as_str();
@@ -42,8 +42,8 @@ pub async fn code_of(response: Response) -> anyhow::Result<(u16, String)> {
     Ok((status, code))
 }
 
-pub async fn text_for(pool: &TestPool, address: &str) -> anyhow::Result<String> {
-    let path = path_of(address, "challenge");
+pub async fn challenge_text(pool: &TestPool, address: &str) -> anyhow::Result<String> {
+    let path = miner_path(address, "challenge");
     let response = send(pool, Method::POST, &path, None, None).await?;
     ensure!(response.status() == 200, "{}", response.status());
     let body: Value = response.json().await?;
@@ -57,12 +57,12 @@ pub async fn open(
     signature: &str,
 ) -> anyhow::Result<Response> {
     let body = json!({ "text": text, "signature": signature });
-    let path = path_of(address, "session");
+    let path = miner_path(address, "session");
     send(pool, Method::POST, &path, None, Some(&body)).await
 }
 
-pub async fn session_of(pool: &TestPool, address: &str) -> anyhow::Result<String> {
-    let text = text_for(pool, address).await?;
+pub async fn create_session(pool: &TestPool, address: &str) -> anyhow::Result<String> {
+    let text = challenge_text(pool, address).await?;
     let response = open(pool, address, &text, &sign(&text)).await?;
     ensure!(response.status() == StatusCode::CREATED, "{}", response.status());
     ensure!(response.headers()["cache-control"] == "no-store");
@@ -71,14 +71,14 @@ pub async fn session_of(pool: &TestPool, address: &str) -> anyhow::Result<String
 }
 
 pub async fn change(pool: &TestPool, session: &str, body: Value) -> anyhow::Result<Response> {
-    let path = path_of(ALICE, "settings");
+    let path = miner_path(ALICE, "settings");
     send(pool, Method::PATCH, &path, Some(session), Some(&body)).await
 }
 
 #[tokio::test]
-async fn an_owner_proves_it_and_changes_every_setting() -> anyhow::Result<()> {
+async fn verified_owner_can_change_every_setting() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let session = session_of(&pool, ALICE).await?;
+    let session = create_session(&pool, ALICE).await?;
     let body = json!({
         "payout_threshold_atomic": "60000",
         "scheme": "solo",
@@ -98,8 +98,8 @@ async fn an_owner_proves_it_and_changes_every_setting() -> anyhow::Result<()> {
     ] {
         assert_eq!(settings[name], value, "{name}");
     }
-    let back = json!({ "payout_threshold_atomic": null, "scheme": null });
-    let settings: Value = change(&pool, &session, back).await?.json().await?;
+    let reset = json!({ "payout_threshold_atomic": null, "scheme": null });
+    let settings: Value = change(&pool, &session, reset).await?.json().await?;
     assert_eq!(settings["payout_threshold_atomic"], Value::Null);
     assert_eq!(settings["scheme"], Value::Null);
     assert_eq!(settings["is_hidden"], true, "what is absent stays");
@@ -107,30 +107,30 @@ async fn an_owner_proves_it_and_changes_every_setting() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn labels_and_tokens_are_made_shown_and_taken_away() -> anyhow::Result<()> {
+async fn labels_are_set_and_tokens_are_created_listed_and_revoked() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let session = session_of(&pool, ALICE).await?;
-    let label = path_of(ALICE, "workers/garage/label");
+    let session = create_session(&pool, ALICE).await?;
+    let label = miner_path(ALICE, "workers/garage/label");
     let body = json!({ "label": "Cellar, left" });
     let set = send(&pool, Method::PUT, &label, Some(&session), Some(&body)).await?;
     let settings: Value = set.json().await?;
     let labels = json!([{ "worker": "garage", "label": "Cellar, left" }]);
     assert_eq!(settings["labels"], labels);
-    let worker = pool.json(&path_of(ALICE, "workers/garage")).await?;
+    let worker = pool.json(&miner_path(ALICE, "workers/garage")).await?;
     assert_eq!(worker["label"], "Cellar, left");
-    let nobody = path_of(ALICE, "workers/nobody/label");
-    let refused = send(&pool, Method::PUT, &nobody, Some(&session), Some(&body)).await?;
-    assert_eq!(code_of(refused).await?, (409, "refused".into()));
+    let nobody = miner_path(ALICE, "workers/nobody/label");
+    let rejected = send(&pool, Method::PUT, &nobody, Some(&session), Some(&body)).await?;
+    assert_eq!(status_and_code(rejected).await?, (409, "refused".into()));
 
-    let tokens = path_of(ALICE, "tokens");
-    let wanted = json!({ "label": "rigs", "worker": "garage" });
-    let made = send(&pool, Method::POST, &tokens, Some(&session), Some(&wanted)).await?;
-    assert_eq!(made.status(), 201);
-    let made: Value = made.json().await?;
-    let (token, id) = (made["token"].as_str(), made["id"].as_str());
+    let tokens = miner_path(ALICE, "tokens");
+    let request_body = json!({ "label": "rigs", "worker": "garage" });
+    let created = send(&pool, Method::POST, &tokens, Some(&session), Some(&request_body)).await?;
+    assert_eq!(created.status(), 201);
+    let created: Value = created.json().await?;
+    let (token, id) = (created["token"].as_str(), created["id"].as_str());
     let (token, id) = (token.context("a token")?, id.context("an id")?);
     assert!(token.starts_with("rpt_"), "{token}");
-    let settings = path_of(ALICE, "settings");
+    let settings = miner_path(ALICE, "settings");
     let read = send(&pool, Method::GET, &settings, Some(&session), None).await?;
     assert_eq!(read.headers()["cache-control"], "no-store");
     assert!(read.headers().get("etag").is_none());
@@ -138,74 +138,76 @@ async fn labels_and_tokens_are_made_shown_and_taken_away() -> anyhow::Result<()>
     assert_eq!(read["tokens"][0]["id"], id);
     assert_eq!(read["tokens"][0]["ending"], token[token.len() - 4..]);
     assert!(!read.to_string().contains(token), "told once");
-    let one = path_of(ALICE, &format!("tokens/{id}"));
-    for (status, what) in [(204, "revoked"), (409, "revoked before")] {
+    let one = miner_path(ALICE, &format!("tokens/{id}"));
+    for (status, case) in [(204, "revoked"), (409, "revoked before")] {
         let response = send(&pool, Method::DELETE, &one, Some(&session), None).await?;
-        assert_eq!(response.status(), status, "{what}");
+        assert_eq!(response.status(), status, "{case}");
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn without_the_key_of_the_address_there_is_no_session() -> anyhow::Result<()> {
+async fn session_requires_valid_signature() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let text = text_for(&pool, ALICE).await?;
+    let text = challenge_text(&pool, ALICE).await?;
     let wrong = "00".repeat(64);
-    let refused = code_of(open(&pool, ALICE, &text, &wrong).await?).await?;
-    assert_eq!(refused, (401, "signature_wrong".into()));
-    let of_another = code_of(open(&pool, BOB, &text, &sign(&text)).await?).await?;
-    assert_eq!(of_another, (400, "challenge_refused".into()));
+    let rejected = status_and_code(open(&pool, ALICE, &text, &wrong).await?).await?;
+    assert_eq!(rejected, (401, "signature_wrong".into()));
+    let other_address = status_and_code(open(&pool, BOB, &text, &sign(&text)).await?).await?;
+    assert_eq!(other_address, (400, "challenge_refused".into()));
     let other_pool = text.replace("xet:pool", "xet:loop");
-    let other_pool = code_of(open(&pool, ALICE, &other_pool, &sign(&other_pool)).await?).await?;
+    let other_pool =
+        status_and_code(open(&pool, ALICE, &other_pool, &sign(&other_pool)).await?).await?;
     assert_eq!(other_pool, (400, "challenge_refused".into()));
     for malformed in ["zz", &"0".repeat(126)] {
-        let refused = code_of(open(&pool, ALICE, &text, malformed).await?).await?;
-        assert_eq!(refused, (400, "bad_body".into()), "{malformed}");
+        let rejected = status_and_code(open(&pool, ALICE, &text, malformed).await?).await?;
+        assert_eq!(rejected, (400, "bad_body".into()), "{malformed}");
     }
     for no_signature in ["", " ", &"0".repeat(513)] {
-        let refused = code_of(open(&pool, ALICE, &text, no_signature).await?).await?;
-        assert_eq!(refused, (400, "bad_body".into()), "{no_signature}");
+        let rejected = status_and_code(open(&pool, ALICE, &text, no_signature).await?).await?;
+        assert_eq!(rejected, (400, "bad_body".into()), "{no_signature}");
     }
     let first = open(&pool, ALICE, &text, &sign(&text)).await?;
     assert_eq!(first.status(), 201);
-    let again = code_of(open(&pool, ALICE, &text, &sign(&text)).await?).await?;
+    let again = status_and_code(open(&pool, ALICE, &text, &sign(&text)).await?).await?;
     assert_eq!(again, (409, "refused".into()), "a text opens one session");
-    let unknown = send(&pool, Method::POST, &path_of("xet:zoe", "challenge"), None, None).await?;
-    assert_eq!(code_of(unknown).await?, (404, "not_found".into()));
+    let unknown =
+        send(&pool, Method::POST, &miner_path("xet:zoe", "challenge"), None, None).await?;
+    assert_eq!(status_and_code(unknown).await?, (404, "not_found".into()));
     Ok(())
 }
 
 #[tokio::test]
-async fn a_session_is_of_one_address_and_ends_when_it_is_closed() -> anyhow::Result<()> {
+async fn session_covers_one_address_and_ends_when_closed() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let session = session_of(&pool, ALICE).await?;
+    let session = create_session(&pool, ALICE).await?;
     let required = (401, "session_required".to_owned());
-    let settings = |address: &str| path_of(address, "settings");
-    let of_bob = send(&pool, Method::GET, &settings(BOB), Some(&session), None).await?;
-    assert_eq!(code_of(of_bob).await?, required);
+    let settings = |address: &str| miner_path(address, "settings");
+    let bob_response = send(&pool, Method::GET, &settings(BOB), Some(&session), None).await?;
+    assert_eq!(status_and_code(bob_response).await?, required);
     let (longer, guess) = (format!("{session}x"), format!("rps_{}", "A".repeat(43)));
     for wrong in [None, Some("x"), Some(longer.as_str()), Some(guess.as_str())] {
         let response = send(&pool, Method::GET, &settings(ALICE), wrong, None).await?;
         assert_eq!(response.headers()["www-authenticate"], "Bearer");
-        assert_eq!(code_of(response).await?, required);
+        assert_eq!(status_and_code(response).await?, required);
         let body = json!({ "is_hidden": true });
         let response = send(&pool, Method::PATCH, &settings(ALICE), wrong, Some(&body)).await?;
-        assert_eq!(code_of(response).await?, required);
+        assert_eq!(status_and_code(response).await?, required);
     }
-    let path = path_of(ALICE, "session");
+    let path = miner_path(ALICE, "session");
     let closed = send(&pool, Method::DELETE, &path, Some(&session), None).await?;
     assert_eq!(closed.status(), 204);
     let after = change(&pool, &session, json!({ "is_hidden": true })).await?;
-    assert_eq!(code_of(after).await?, required);
+    assert_eq!(status_and_code(after).await?, required);
     let blocks = pool.json("/api/v1/blocks").await?;
     assert_eq!(blocks["items"][0]["is_finder_hidden"], false);
     Ok(())
 }
 
 #[tokio::test]
-async fn whoever_wants_to_be_hidden_is_in_no_list() -> anyhow::Result<()> {
+async fn hidden_miner_appears_in_no_list() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let session = session_of(&pool, ALICE).await?;
+    let session = create_session(&pool, ALICE).await?;
     change(&pool, &session, json!({ "is_hidden": true })).await?.error_for_status()?;
     let blocks = pool.json("/api/v1/blocks").await?;
     assert_eq!(blocks["items"][0]["miner"], Value::Null);
@@ -222,9 +224,9 @@ async fn whoever_wants_to_be_hidden_is_in_no_list() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn bodies_that_cannot_be_used_are_refused_and_change_nothing() -> anyhow::Result<()> {
+async fn invalid_bodies_are_rejected_and_change_nothing() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let session = session_of(&pool, ALICE).await?;
+    let session = create_session(&pool, ALICE).await?;
     let before = pool.cluster.proposal_count();
     let bodies = [
         json!({ "unknown": 1 }),
@@ -245,18 +247,17 @@ async fn bodies_that_cannot_be_used_are_refused_and_change_nothing() -> anyhow::
     ];
     for body in bodies {
         let response = change(&pool, &session, body.clone()).await?;
-        let (status, code) = code_of(response).await?;
+        let (status, code) = status_and_code(response).await?;
         assert_eq!((status, code.as_str()), (400, "bad_body"), "{body}");
     }
     assert_eq!(pool.cluster.proposal_count(), before, "nothing was proposed");
     let low = change(&pool, &session, json!({ "payout_threshold_atomic": "49999" })).await?;
-    assert_eq!(code_of(low).await?, (409, "refused".into()));
+    assert_eq!(status_and_code(low).await?, (409, "refused".into()));
     Ok(())
 }
 
 #[tokio::test]
-async fn other_methods_say_which_are_served_and_pages_of_other_nodes_may_ask() -> anyhow::Result<()>
-{
+async fn wrong_method_returns_allow_header_and_preflight_succeeds() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     for (rest, method, allowed) in [
         ("session", Method::GET, "POST, DELETE"),
@@ -265,7 +266,7 @@ async fn other_methods_say_which_are_served_and_pages_of_other_nodes_may_ask() -
         ("workers/garage/label", Method::DELETE, "PUT"),
         ("workers", Method::POST, "GET, HEAD"),
     ] {
-        let path = path_of(ALICE, rest);
+        let path = miner_path(ALICE, rest);
         let response = send(&pool, method, &path, None, None).await?;
         let allow = response.headers()["allow"].to_str()?.to_owned();
         assert_eq!((response.status().as_u16(), allow.as_str()), (405, allowed), "{rest}");

@@ -1,13 +1,13 @@
 //! The admin panel: authentication, permissions and responses.
 
 mod changes;
+pub mod fixture;
 mod health;
 mod incentives;
 mod invitations;
 mod listener;
 mod overview;
-mod rights;
-pub mod scene;
+mod permissions;
 mod search;
 mod settings;
 
@@ -15,14 +15,14 @@ use std::path::Path;
 
 /// The panel frontend's types are generated from this document.
 #[test]
-fn the_committed_document_of_the_panel_is_the_one_the_program_makes() -> anyhow::Result<()> {
+fn committed_panel_openapi_document_is_up_to_date() -> anyhow::Result<()> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/panel.openapi.json");
-    let present = raftpool_api::panel::openapi_json();
+    let generated = raftpool_api::panel::openapi_json();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &present)?;
+        std::fs::write(&path, &generated)?;
     }
     assert!(
-        std::fs::read_to_string(&path)? == present,
+        std::fs::read_to_string(&path)? == generated,
         "dashboard/panel.openapi.json is not what the program makes: run `make openapi` and commit it"
     );
     Ok(())

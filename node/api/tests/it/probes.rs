@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::ensure;
-use raftpool_api::{Condition, HealthCoinParts, HealthParts, HealthServer};
+use raftpool_api::{Condition, HealthCoinDeps, HealthDeps, HealthServer};
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -18,33 +18,33 @@ struct Probes {
 }
 
 impl Probes {
-    async fn beside(pool: TestPool) -> anyhow::Result<Self> {
+    async fn start(pool: TestPool) -> anyhow::Result<Self> {
         pool.set_up()?;
-        let parts = HealthParts {
+        let deps = HealthDeps {
             cluster: pool.cluster.clone(),
-            coins: vec![HealthCoinParts {
+            coins: vec![HealthCoinDeps {
                 id: CoinId::DEFAULT,
-                live: pool.facts.clone(),
+                live: pool.info.clone(),
                 registry: pool.registry.clone(),
             }],
         };
-        let server = HealthServer::start("127.0.0.1:0".parse()?, parts).await?;
+        let server = HealthServer::start("127.0.0.1:0".parse()?, deps).await?;
         Ok(Self { pool, server })
     }
 
     async fn get(&self, path: &str) -> anyhow::Result<(u16, String)> {
         let url = format!("http://{}{path}", self.server.local_addr());
-        let answer = reqwest::get(url).await?;
-        Ok((answer.status().as_u16(), answer.text().await?))
+        let response = reqwest::get(url).await?;
+        Ok((response.status().as_u16(), response.text().await?))
     }
 
     /// Returns the readiness status codes for `stratum`, `api` and `leader`.
     async fn ready(&self) -> anyhow::Result<[u16; 3]> {
-        let mut seen = [0; 3];
-        for (status, purpose) in seen.iter_mut().zip(["stratum", "api", "leader"]) {
+        let mut statuses = [0; 3];
+        for (status, purpose) in statuses.iter_mut().zip(["stratum", "api", "leader"]) {
             *status = self.get(&format!("/readyz?for={purpose}")).await?.0;
         }
-        Ok(seen)
+        Ok(statuses)
     }
 }
 
@@ -53,16 +53,16 @@ fn set(condition: &std::sync::Mutex<Condition>, name: &'static str, is_met: bool
 }
 
 #[tokio::test]
-async fn a_node_is_ready_for_each_purpose_by_what_that_needs() -> anyhow::Result<()> {
-    let probes = Probes::beside(TestPool::empty().await?).await?;
-    let (facts, cluster) = (&probes.pool.facts, &probes.pool.cluster);
+async fn readiness_conditions_depend_on_purpose() -> anyhow::Result<()> {
+    let probes = Probes::start(TestPool::empty().await?).await?;
+    let (info, cluster) = (&probes.pool.info, &probes.pool.cluster);
     assert_eq!(probes.ready().await?, [200, 200, 200]);
-    set(&facts.template_fresh, "template_fresh", false);
+    set(&info.template_fresh, "template_fresh", false);
     assert_eq!(probes.ready().await?, [503, 200, 200], "an old template");
-    set(&facts.template_fresh, "template_fresh", true);
-    set(&facts.caught_up, "caught_up", false);
+    set(&info.template_fresh, "template_fresh", true);
+    set(&info.caught_up, "caught_up", false);
     assert_eq!(probes.ready().await?, [503, 503, 200], "books that lag");
-    set(&facts.caught_up, "caught_up", true);
+    set(&info.caught_up, "caught_up", true);
     let leader = |leader_id| Leadership { node_id: 1, term: 2, leader_id };
     cluster.set_leadership(leader(Some(2)));
     assert_eq!(probes.ready().await?, [200, 200, 503], "another one leads");
@@ -72,8 +72,8 @@ async fn a_node_is_ready_for_each_purpose_by_what_that_needs() -> anyhow::Result
 }
 
 #[tokio::test]
-async fn an_unknown_purpose_is_refused_with_the_choices() -> anyhow::Result<()> {
-    let probes = Probes::beside(TestPool::empty().await?).await?;
+async fn unknown_purpose_is_rejected_with_valid_choices() -> anyhow::Result<()> {
+    let probes = Probes::start(TestPool::empty().await?).await?;
     let (status, body) = probes.get("/readyz?for=payouts").await?;
     assert_eq!(status, 400, "{body}");
     assert!(body.contains("stratum, api, leader"), "{body}");
@@ -85,13 +85,13 @@ async fn an_unknown_purpose_is_refused_with_the_choices() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
-async fn verbose_answers_have_a_line_for_each_condition() -> anyhow::Result<()> {
-    let probes = Probes::beside(TestPool::empty().await?).await?;
+async fn verbose_response_has_one_line_per_condition() -> anyhow::Result<()> {
+    let probes = Probes::start(TestPool::empty().await?).await?;
     assert_eq!(
         probes.get("/livez?verbose").await?,
         (200, "[+]main_loop ok\nlivez check passed\n".to_owned())
     );
-    set(&probes.pool.facts.template_fresh, "template_fresh", false);
+    set(&probes.pool.info.template_fresh, "template_fresh", false);
     let (status, text) = probes.get("/readyz?for=stratum&verbose").await?;
     assert_eq!(status, 503);
     let expected = "[+]leader_known ok\n\
@@ -106,21 +106,21 @@ async fn verbose_answers_have_a_line_for_each_condition() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
-async fn probes_are_answered_while_the_api_is_full_and_its_rate_used_up() -> anyhow::Result<()> {
+async fn probes_succeed_while_api_is_at_connection_and_rate_limits() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| {
         config.connections_max = 1;
         config.requests_per_minute_per_ip_max = 2;
     });
-    let probes = Probes::beside(pool.await?).await?;
+    let probes = Probes::start(pool.await?).await?;
     // Occupy the only connection slot with a keep-alive connection.
     let mut hog = TcpStream::connect(probes.pool.server.local_addr()).await?;
     hog.write_all(b"GET /livez HTTP/1.1\r\nhost: pool\r\n\r\n").await?;
     ensure!(hog.read(&mut [0; 64]).await? > 0);
     ensure!(probes.pool.get("/livez").await.is_err(), "the API should be full");
     let probes = Arc::new(probes);
-    let asked = (0..60).map(|_| async { probes.get("/readyz?for=stratum").await });
-    for answer in futures_util::future::join_all(asked).await {
-        assert_eq!(answer?.0, 200);
+    let requests = (0..60).map(|_| async { probes.get("/readyz?for=stratum").await });
+    for response in futures_util::future::join_all(requests).await {
+        assert_eq!(response?.0, 200);
     }
     let (status, metrics) = probes.get("/metrics").await?;
     assert_eq!(status, 200);

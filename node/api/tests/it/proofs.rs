@@ -14,7 +14,7 @@ use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::Value;
 
-use crate::owners::{code_of, path_of, send, session_of};
+use crate::owners::{create_session, miner_path, send, status_and_code};
 use crate::socket::AdminSocket;
 use crate::support::{ALICE, BOB, TestPool, keys};
 
@@ -49,12 +49,12 @@ fn check(proof: &Value) {
 #[tokio::test]
 async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()> {
     let pool = with_signed_payout().await?;
-    let (alice, bob) = (session_of(&pool, ALICE).await?, session_of(&pool, BOB).await?);
+    let (alice, bob) = (create_session(&pool, ALICE).await?, create_session(&pool, BOB).await?);
     let get = async |address: &str, rest: &str, session: Option<&str>| {
-        send(&pool, Method::GET, &path_of(address, rest), session, None).await
+        send(&pool, Method::GET, &miner_path(address, rest), session, None).await
     };
     let unconfirmed = get(ALICE, PROOF, Some(&alice)).await?;
-    assert_eq!(code_of(unconfirmed).await?.0, 404);
+    assert_eq!(status_and_code(unconfirmed).await?.0, 404);
     pool.confirm(3)?;
     let response = get(ALICE, PROOF, Some(&alice)).await?;
     assert_eq!(response.headers()["cache-control"], "no-store");
@@ -68,9 +68,9 @@ async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()
         (ALICE, "payouts/4/proof", Some(alice.as_str()), 404),
     ] {
         let response = get(address, rest, session).await?;
-        assert_eq!(code_of(response).await?.0, status, "{address} {rest}");
+        assert_eq!(status_and_code(response).await?.0, status, "{address} {rest}");
     }
-    let lists = ["payouts", "payouts.csv", "statement"].map(|rest| path_of(ALICE, rest));
+    let lists = ["payouts", "payouts.csv", "statement"].map(|rest| miner_path(ALICE, rest));
     for path in lists.iter().map(String::as_str).chain(["/api/v1/payouts/3"]) {
         let text = pool.get(path).await?.error_for_status()?.text().await?;
         assert!(!text.contains(&hex::encode(&KEY[..32])), "{path}");
@@ -79,10 +79,10 @@ async fn only_a_proven_payee_gets_the_key_of_the_executed_variant() -> Result<()
 }
 
 #[tokio::test]
-async fn an_account_gets_the_key_only_with_its_own_session_and_as_the_owner() -> Result<()> {
+async fn account_gets_key_only_as_owner_with_session() -> Result<()> {
     let pool = with_signed_payout().await?;
     pool.confirm(3)?;
-    let (browser, path) = (pool.register("farm").await?, path_of(ALICE, PROOF));
+    let (browser, path) = (pool.register("farm").await?, miner_path(ALICE, PROOF));
     browser.follow(ALICE).await?;
     browser.get(&path).await?.expect(401)?;
     browser.own("farm", ALICE).await?;
@@ -94,7 +94,7 @@ async fn an_account_gets_the_key_only_with_its_own_session_and_as_the_owner() ->
 }
 
 #[tokio::test]
-async fn the_key_outlasts_pruning_and_the_operator_needs_no_archive_for_it() -> Result<()> {
+async fn key_survives_pruning_and_operator_reads_it_without_archive() -> Result<()> {
     let first = with_signed_payout().await?;
     first.confirm(3)?;
     for _ in 0..140 {
@@ -104,15 +104,15 @@ async fn the_key_outlasts_pruning_and_the_operator_needs_no_archive_for_it() -> 
     let archive = Arc::new(MemoryArchive::default());
     let wrap =
         |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
-    let pool = first.beside(keys(), |_| {}, wrap).await?;
+    let pool = first.add_node(keys(), |_| {}, wrap).await?;
     let archived = archive.catch_up(&pool.cluster, CoinId::DEFAULT);
     archived.map_err(anyhow::Error::msg)?;
     let stored = LedgerView::new(&pool.cluster.state()).stored_payout(3)?;
     assert!(stored.is_some_and(|payout| payout.payees.is_empty()));
 
     let socket = AdminSocket::over(&pool.cluster).await?;
-    check(&socket.get(paths::PAYMENT_PROOF.of("3").path()).await?);
-    let (session, path) = (session_of(&pool, ALICE).await?, path_of(ALICE, PROOF));
+    check(&socket.get(paths::PAYMENT_PROOF.with_segment("3").path()).await?);
+    let (session, path) = (create_session(&pool, ALICE).await?, miner_path(ALICE, PROOF));
     let response = send(&pool, Method::GET, &path, Some(&session), None).await?;
     check(&response.json().await?);
     Ok(())

@@ -19,9 +19,9 @@ use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Map, Value, json};
 
-use crate::contract::check_answer;
+use crate::contract::check_response;
 use crate::gateways::choose_paypal;
-use crate::panel::scene::{OWNER_ID, Scene, answer};
+use crate::panel::fixture::{OWNER_ID, PanelFixture, send_request};
 use crate::support::TestPool;
 
 /// A valid address, because the dashboard verifies address checksums.
@@ -48,34 +48,35 @@ const PANEL: [&str; 11] = [
 ];
 
 #[tokio::test]
-async fn the_committed_document_of_responses_is_what_a_node_returns() -> Result<()> {
-    let scene = Scene::begin().await?;
-    fill(&scene).await?;
-    let present = format!("{:#}\n", record(&scene).await?);
+async fn committed_response_fixtures_are_up_to_date() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fill(&fixture).await?;
+    let recorded = format!("{:#}\n", record(&fixture).await?);
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/responses.json");
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &present)?;
+        std::fs::write(&path, &recorded)?;
     }
     ensure!(
-        std::fs::read_to_string(&path)? == present,
+        std::fs::read_to_string(&path)? == recorded,
         "dashboard/responses.json is out of date: run `make openapi` and commit it"
     );
     Ok(())
 }
 
-async fn record(scene: &Scene) -> Result<Value> {
+async fn record(fixture: &PanelFixture) -> Result<Value> {
     let hash = hex::encode([BLOCK; 32]);
     let mut responses = Map::new();
     for template in PUBLIC.map(|rest| format!("/api/v1/{rest}")) {
         let path = template.replace("{address}", MINER).replace("{hash}", &hash);
         let path = path.replace("{worker}", BANNED_WORKER);
-        let body = scene.pool.json(&path).await?;
-        check_answer("get", &path, 200, &body)?;
+        let body = fixture.pool.json(&path).await?;
+        check_response("get", &path, 200, &body)?;
         responses.insert(template, body);
     }
-    scene.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
+    fixture.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
     for rest in PANEL {
-        let (code, body) = answer(scene.by("now", Method::GET, &format!("/{rest}"))).await?;
+        let (code, body) =
+            send_request(fixture.request_as("now", Method::GET, &format!("/{rest}"))).await?;
         ensure!(code == "ok", "{rest}: {body}");
         responses.insert(format!("/admin/v1/{rest}"), body);
     }
@@ -85,12 +86,12 @@ async fn record(scene: &Scene) -> Result<Value> {
     Ok(json!({"parameters": parameters, "responses": responses}))
 }
 
-async fn fill(scene: &Scene) -> Result<()> {
-    let pool = &scene.pool;
+async fn fill(fixture: &PanelFixture) -> Result<()> {
+    let pool = &fixture.pool;
     pool.confirm(2)?;
     pool.settle_block(4, 1_000_000)?;
     pool.settle_block(5, 1_000_000)?;
-    pool.propose(scene.setting(|settings| {
+    pool.propose(fixture.settings_change(|settings| {
         settings.gateway =
             Some(Box::new(GatewaySettings { approval_above_minor: 2_000, ..sample_gateway() }));
     })?)?;

@@ -21,7 +21,7 @@ async fn pool_of_an_empty_ledger_is_zeros_and_nulls() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn pool_shows_rules_counts_and_the_answering_node() -> anyhow::Result<()> {
+async fn pool_shows_settings_totals_and_serving_node() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let body = pool.json("/api/v1/pool").await?;
     assert_eq!(body["settings"]["network"], "devnet");
@@ -47,7 +47,7 @@ async fn pool_shows_rules_counts_and_the_answering_node() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
-async fn nodes_are_shown_to_everybody_without_their_addresses_and_errors() -> anyhow::Result<()> {
+async fn public_node_list_omits_addresses_and_errors() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let body: Value = pool.get("/api/v1/nodes").await?.json().await?;
     assert_eq!(body["health"], "healthy", "its error does not affect miners");
@@ -81,12 +81,12 @@ async fn every_atomic_unit_is_shown_in_exactly_one_account() -> anyhow::Result<(
 
     let miners = pool.json("/api/v1/miners").await?;
     for name in ["balance", "in_flight", "paid", "network_fees"] {
-        let mut of_miners = 0;
+        let mut miners_total = 0;
         for miner in miners["items"].as_array().expect("miners") {
-            of_miners += decimal(&miner[format!("{name}_atomic")])?;
+            miners_total += decimal(&miner[format!("{name}_atomic")])?;
         }
         let account = if name == "balance" { "balances" } else { name };
-        assert_eq!(of_miners, decimal(&accounts[format!("{account}_atomic")])?, "{name}");
+        assert_eq!(miners_total, decimal(&accounts[format!("{account}_atomic")])?, "{name}");
     }
     Ok(())
 }
@@ -175,7 +175,7 @@ async fn a_block_is_found_by_its_hash_in_either_case() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn shares_of_a_block_recompute_what_miners_earned() -> anyhow::Result<()> {
+async fn block_shares_reproduce_miner_earnings() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let mut alice_earned = 0;
     for (number, amount) in [("01", 1_000_000), ("02", 1_000_001)] {
@@ -218,15 +218,15 @@ async fn payouts_show_sums_in_lists_and_payees_in_detail() -> anyhow::Result<()>
     assert_eq!(detail["transfers"][1]["address"], BOB);
     assert_eq!(detail["variants"][0]["reference_topoheight"], 300);
     assert!(!detail.to_string().contains(&hex_of(b"signed bytes")), "bytes are not shown");
-    let of_bob = pool.json(&format!("/api/v1/miners/{BOB}/payouts")).await?;
-    assert_eq!(of_bob["items"].as_array().map(Vec::len), Some(1));
-    assert_eq!(of_bob["items"][0]["transfer_atomic"], "299000");
-    assert_eq!(of_bob["items"][0]["payout"]["id"], 1);
+    let bob_payouts = pool.json(&format!("/api/v1/miners/{BOB}/payouts")).await?;
+    assert_eq!(bob_payouts["items"].as_array().map(Vec::len), Some(1));
+    assert_eq!(bob_payouts["items"][0]["transfer_atomic"], "299000");
+    assert_eq!(bob_payouts["items"][0]["payout"]["id"], 1);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_pause_of_payouts_is_shown_with_its_reason() -> anyhow::Result<()> {
+async fn payout_pause_is_shown_with_reason() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let reason = "the wallet moves".into();
     pool.propose(Body::PausePayouts(PausePayouts {
@@ -256,7 +256,7 @@ fn hex_of(bytes: &[u8]) -> String {
 }
 
 #[tokio::test]
-async fn incidents_are_what_everybody_should_know_and_no_more() -> anyhow::Result<()> {
+async fn incidents_show_only_public_details() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let before = pool.json("/api/v1/incidents").await?;
     let changes = [(true, "the daemon is on a fork"), (false, "told by the night shift")];

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::{ALICE, BOB, NOW_MS, TestPool};
 
 #[tokio::test]
-async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow::Result<()> {
+async fn series_report_accepted_and_rejected_shares_by_time_and_worker() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     pool.reject(ALICE, "attic", RejectReason::Duplicate, 2)?;
     for (step, step_ms) in [("ten_minutes", 600_000), ("hour", 3_600_000), ("day", 86_400_000)] {
@@ -20,7 +20,7 @@ async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow:
         });
         assert_eq!(body["items"], json!([span]));
     }
-    let of = |query: String| {
+    let first_span = |query: String| {
         let pool = &pool;
         async move {
             let body = pool.json(&format!("/api/v1/miners/{query}")).await?;
@@ -30,10 +30,10 @@ async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow:
         }
     };
     let stale = json!({"stale": 3});
-    assert_eq!(of(format!("{BOB}/series")).await?, (json!("500"), stale));
+    assert_eq!(first_span(format!("{BOB}/series")).await?, (json!("500"), stale));
     let (attic, duplicate) = (format!("{ALICE}/series?worker=attic"), json!({"duplicate": 2}));
-    assert_eq!(of(attic).await?, (json!("200"), duplicate));
-    let garage = of(format!("{ALICE}/series?worker=garage")).await?;
+    assert_eq!(first_span(attic).await?, (json!("200"), duplicate));
+    let garage = first_span(format!("{ALICE}/series?worker=garage")).await?;
     assert_eq!(garage, (json!("800"), json!({})));
     let later = format!("/api/v1/miners/{BOB}/series?since_ms={}", NOW_MS + 1);
     assert_eq!(pool.json(&later).await?["items"], json!([]));
@@ -41,38 +41,38 @@ async fn series_tell_what_was_accepted_and_refused_when_and_of_whom() -> anyhow:
 }
 
 #[tokio::test]
-async fn a_series_reports_when_mining_began_only_if_no_work_of_its_oldest_interval_is_earlier()
--> anyhow::Result<()> {
+async fn first_share_time_is_omitted_if_oldest_interval_has_earlier_work() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
-    let began = async |path: &str| anyhow::Ok(pool.json(path).await?["first_share_ms"].as_u64());
-    let of_pool = "/api/v1/pool/series?step=hour";
-    let of_miner = format!("/api/v1/miners/{ALICE}/series?step=hour");
-    let of_worker = format!("{of_miner}&worker=attic");
-    assert_eq!(began(of_pool).await?, None);
+    let first_share_ms =
+        async |path: &str| anyhow::Ok(pool.json(path).await?["first_share_ms"].as_u64());
+    let pool_path = "/api/v1/pool/series?step=hour";
+    let miner_series = format!("/api/v1/miners/{ALICE}/series?step=hour");
+    let worker_series = format!("{miner_series}&worker=attic");
+    assert_eq!(first_share_ms(pool_path).await?, None);
 
     pool.clock.advance(90_000);
     pool.credit(ALICE, "garage", 300)?;
     pool.clock.advance(20_000);
     pool.credit(ALICE, "attic", 200)?;
-    assert_eq!(began(of_pool).await?, Some(NOW_MS + 90_000));
-    assert_eq!(began(&of_miner).await?, Some(NOW_MS + 90_000));
-    assert_eq!(began(&of_worker).await?, Some(NOW_MS + 110_000));
+    assert_eq!(first_share_ms(pool_path).await?, Some(NOW_MS + 90_000));
+    assert_eq!(first_share_ms(&miner_series).await?, Some(NOW_MS + 90_000));
+    assert_eq!(first_share_ms(&worker_series).await?, Some(NOW_MS + 110_000));
 
     // Mining resumes after a pause, within the same hour.
     pool.clock.advance(1_200_000);
     pool.credit(ALICE, "attic", 200)?;
-    assert_eq!(began(of_pool).await?, None);
-    assert_eq!(began(&of_worker).await?, None);
-    assert_eq!(began(&of_miner).await?, Some(NOW_MS + 90_000));
+    assert_eq!(first_share_ms(pool_path).await?, None);
+    assert_eq!(first_share_ms(&worker_series).await?, None);
+    assert_eq!(first_share_ms(&miner_series).await?, Some(NOW_MS + 90_000));
     let since_ms = NOW_MS + 600_000;
     let later = format!("/api/v1/miners/{ALICE}/series?step=ten_minutes&since_ms={since_ms}");
-    assert_eq!(began(&later).await?, None);
+    assert_eq!(first_share_ms(&later).await?, None);
     Ok(())
 }
 
 #[tokio::test]
-async fn series_of_nobody_and_of_strange_steps_are_refused_by_name() -> anyhow::Result<()> {
+async fn unknown_miner_worker_or_step_is_named_in_error() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let unknown = pool.problem("/api/v1/miners/xet:carol/series", 404).await?;
     assert!(unknown["detail"].to_string().contains("xet:carol"));

@@ -15,23 +15,23 @@ use crate::support::TestPool;
 async fn raw(pool: &TestPool, request: &[u8]) -> anyhow::Result<String> {
     let mut stream = TcpStream::connect(pool.server.local_addr()).await?;
     stream.write_all(request).await?;
-    let mut answer = Vec::new();
-    let reading = stream.read_to_end(&mut answer);
+    let mut response = Vec::new();
+    let reading = stream.read_to_end(&mut response);
     // The server may reset a connection whose request it did not read to the end.
     let _ = tokio::time::timeout(Duration::from_secs(20), reading).await.context("still open")?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    Ok(String::from_utf8_lossy(&response).into_owned())
 }
 
 #[tokio::test]
-async fn other_methods_are_refused_with_what_is_allowed() -> anyhow::Result<()> {
+async fn unsupported_methods_are_rejected_with_allow_header() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let http = reqwest::Client::new();
     for method in [Method::POST, Method::PUT, Method::DELETE, Method::PATCH, Method::OPTIONS] {
         for path in ["/", "/livez", "/metrics", "/api/v1/pool", "/api/v1/payouts/1"] {
-            let answer = http.request(method.clone(), pool.url(path)).send().await?;
-            assert_eq!(answer.status(), 405, "{method} {path}");
-            assert_eq!(answer.headers()["allow"], "GET, HEAD", "{method} {path}");
-            let problem: Value = answer.json().await?;
+            let response = http.request(method.clone(), pool.url(path)).send().await?;
+            assert_eq!(response.status(), 405, "{method} {path}");
+            assert_eq!(response.headers()["allow"], "GET, HEAD", "{method} {path}");
+            let problem: Value = response.json().await?;
             assert_eq!(problem["code"], "method_not_allowed");
         }
         let unknown = http.request(method, pool.url("/nowhere")).send().await?;
@@ -43,19 +43,19 @@ async fn other_methods_are_refused_with_what_is_allowed() -> anyhow::Result<()> 
 #[tokio::test]
 async fn head_is_get_without_a_body() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let answer = reqwest::Client::new().head(pool.url("/api/v1/pool")).send().await?;
-    assert_eq!(answer.status(), 200);
-    assert!(answer.headers().contains_key("x-raftpool-index"));
-    assert!(answer.bytes().await?.is_empty());
+    let response = reqwest::Client::new().head(pool.url("/api/v1/pool")).send().await?;
+    assert_eq!(response.status(), 200);
+    assert!(response.headers().contains_key("x-raftpool-index"));
+    assert!(response.bytes().await?.is_empty());
     Ok(())
 }
 
 #[tokio::test]
-async fn every_answer_has_headers_for_browsers() -> anyhow::Result<()> {
+async fn every_response_has_browser_security_headers() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     for path in ["/", "/api/v1/pool", "/nowhere", "/metrics", "/readyz", "/api/v1/blocks?limit=0"] {
-        let answer = pool.get(path).await?;
-        let headers = answer.headers();
+        let response = pool.get(path).await?;
+        let headers = response.headers();
         assert_eq!(headers["access-control-allow-origin"], "*", "{path}");
         assert_eq!(headers["x-content-type-options"], "nosniff", "{path}");
         assert_eq!(headers["x-frame-options"], "DENY", "{path}");
@@ -65,56 +65,56 @@ async fn every_answer_has_headers_for_browsers() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_preflight_is_answered_for_paths_that_exist() -> anyhow::Result<()> {
+async fn preflight_succeeds_only_for_existing_paths() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
-    let ask = |path: &str| {
+    let preflight = |path: &str| {
         let request = reqwest::Client::new().request(Method::OPTIONS, pool.url(path));
         request.header("origin", "https://x.example").header("access-control-request-method", "GET")
     };
-    let answer = ask("/api/v1/pool").send().await?;
-    assert_eq!(answer.status(), 204);
-    assert_eq!(answer.headers()["access-control-allow-methods"], "GET, HEAD");
-    assert_eq!(ask("/nowhere").send().await?.status(), 404);
+    let response = preflight("/api/v1/pool").send().await?;
+    assert_eq!(response.status(), 204);
+    assert_eq!(response.headers()["access-control-allow-methods"], "GET, HEAD");
+    assert_eq!(preflight("/nowhere").send().await?.status(), 404);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_body_is_refused_and_never_read() -> anyhow::Result<()> {
+async fn unexpected_body_is_rejected_without_being_read() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let request =
         b"GET /api/v1/pool HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\nxxxx";
-    let answer = raw(&pool, request).await?;
-    assert!(answer.starts_with("HTTP/1.1 413 "), "{answer}");
-    assert!(answer.contains("body_not_allowed"), "{answer}");
+    let response = raw(&pool, request).await?;
+    assert!(response.starts_with("HTTP/1.1 413 "), "{response}");
+    assert!(response.contains("body_not_allowed"), "{response}");
     Ok(())
 }
 
 #[tokio::test]
-async fn an_endless_head_is_refused() -> anyhow::Result<()> {
+async fn oversized_request_head_is_rejected() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let mut request = b"GET /api/v1/pool HTTP/1.1\r\nHost: x\r\nX-Long: ".to_vec();
     request.resize(200_000, b'a');
-    let answer = raw(&pool, &request).await?;
-    assert!(answer.is_empty() || answer.starts_with("HTTP/1.1 4"), "{answer}");
+    let response = raw(&pool, &request).await?;
+    assert!(response.is_empty() || response.starts_with("HTTP/1.1 4"), "{response}");
     assert_eq!(pool.get("/livez").await?.status(), 200);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_client_that_says_nothing_is_closed() -> anyhow::Result<()> {
+async fn stalled_client_is_disconnected() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.header_timeout_ms = 50).await?;
-    let answer = raw(&pool, b"GET /api/v1/po").await?;
-    assert!(answer.is_empty() || answer.starts_with("HTTP/1.1 4"), "{answer}");
+    let response = raw(&pool, b"GET /api/v1/po").await?;
+    assert!(response.is_empty() || response.starts_with("HTTP/1.1 4"), "{response}");
     Ok(())
 }
 
 #[tokio::test]
-async fn a_connection_above_the_limit_is_closed_and_the_others_live() -> anyhow::Result<()> {
+async fn connection_above_limit_is_closed_without_affecting_others() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.connections_per_ip_max = 1).await?;
     // reqwest keeps its connection open, so this request occupies the only slot.
     assert_eq!(pool.get("/livez").await?.status(), 200);
-    let answer = raw(&pool, b"GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").await?;
-    assert_eq!(answer, "");
+    let response = raw(&pool, b"GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").await?;
+    assert_eq!(response, "");
     assert_eq!(pool.get("/livez").await?.status(), 200);
     Ok(())
 }
@@ -126,11 +126,11 @@ async fn shutdown_is_bounded_even_when_a_client_hangs() -> anyhow::Result<()> {
     let mut hanging = TcpStream::connect(address).await?;
     hanging.write_all(b"GET /livez HTTP/1.1\r\nHost: x\r\n").await?;
     assert_eq!(pool.get("/livez").await?.status(), 200);
-    let TestPool { server, facts, registry, .. } = pool;
+    let TestPool { server, info, registry, .. } = pool;
     tokio::time::timeout(Duration::from_secs(10), server.shutdown()).await?;
     assert!(TcpStream::connect(address).await.is_err(), "still listening");
-    assert_eq!(Arc::strong_count(&facts), 1, "the API has let go of the node");
-    drop(facts);
+    assert_eq!(Arc::strong_count(&info), 1, "the API has let go of the node");
+    drop(info);
     let shown = registry.gather();
     let is_ours = |family: &MetricFamily| family.name() == "raftpool_ledger_readable";
     assert!(!shown.iter().any(is_ours), "a node that has ended shows nothing");
@@ -138,17 +138,17 @@ async fn shutdown_is_bounded_even_when_a_client_hangs() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn further_addresses_serve_the_same_and_end_together() -> anyhow::Result<()> {
+async fn additional_addresses_serve_api_and_shut_down_together() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| {
         config.listen_also = vec![config.listen, config.listen];
         config.shutdown_timeout_ms = 100;
     })
     .await?;
-    let others = pool.server.further_addresses();
+    let others = pool.server.additional_addresses();
     assert_eq!(others.len(), 2);
     for other in &others {
-        let answer = reqwest::get(format!("http://{other}/livez")).await?;
-        assert_eq!(answer.status(), 200);
+        let response = reqwest::get(format!("http://{other}/livez")).await?;
+        assert_eq!(response.status(), 200);
     }
     let ended = tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown());
     ended.await?;
@@ -159,7 +159,7 @@ async fn further_addresses_serve_the_same_and_end_together() -> anyhow::Result<(
 }
 
 #[tokio::test]
-async fn a_taken_port_is_an_error_that_names_it() -> anyhow::Result<()> {
+async fn port_in_use_error_names_address() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let taken = pool.server.local_addr();
     let error = TestPool::with(|config| config.listen = taken).await.err().context("started")?;

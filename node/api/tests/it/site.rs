@@ -10,16 +10,16 @@ fn header<'a>(response: &'a Response, name: &str) -> &'a str {
 }
 
 #[tokio::test]
-async fn every_path_of_the_page_is_the_page_and_no_other_is() -> anyhow::Result<()> {
+async fn only_dashboard_routes_fall_back_to_index_html() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     for path in
         ["/", "/blocks", "/miner/xet:alice", "/miner/xet:alice/my%20rig", "/api", "/index.html"]
     {
-        let answer = pool.get(path).await?;
-        assert_eq!(answer.status(), 200, "{path}");
-        assert_eq!(header(&answer, "content-type"), "text/html; charset=utf-8", "{path}");
-        assert_eq!(header(&answer, "cache-control"), "no-cache", "{path}");
-        assert!(answer.text().await?.contains("theme()"), "{path}");
+        let response = pool.get(path).await?;
+        assert_eq!(response.status(), 200, "{path}");
+        assert_eq!(header(&response, "content-type"), "text/html; charset=utf-8", "{path}");
+        assert_eq!(header(&response, "cache-control"), "no-cache", "{path}");
+        assert!(response.text().await?.contains("theme()"), "{path}");
     }
     for path in [
         "/assets/none.js",
@@ -38,19 +38,18 @@ async fn every_path_of_the_page_is_the_page_and_no_other_is() -> anyhow::Result<
 }
 
 #[tokio::test]
-async fn files_with_a_hash_in_their_name_are_kept_for_ever_and_sent_compressed()
--> anyhow::Result<()> {
+async fn hashed_assets_are_immutable_and_compressed() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     let path = "/assets/app-1f.js";
-    let packed = pool.get_with(path, &[("accept-encoding", "gzip, br")]).await?;
-    assert_eq!(header(&packed, "content-type"), "text/javascript; charset=utf-8");
-    assert_eq!(header(&packed, "cache-control"), "public, max-age=31536000, immutable");
-    assert_eq!(header(&packed, "content-encoding"), "gzip");
-    let tag = header(&packed, "etag").to_owned();
-    assert!(packed.bytes().await?.len() < 200);
+    let compressed = pool.get_with(path, &[("accept-encoding", "gzip, br")]).await?;
+    assert_eq!(header(&compressed, "content-type"), "text/javascript; charset=utf-8");
+    assert_eq!(header(&compressed, "cache-control"), "public, max-age=31536000, immutable");
+    assert_eq!(header(&compressed, "content-encoding"), "gzip");
+    let tag = header(&compressed, "etag").to_owned();
+    assert!(compressed.bytes().await?.len() < 200);
     assert_eq!(pool.get(path).await?.bytes().await?.len(), 4_096);
-    let known = pool.get_with(path, &[("if-none-match", &tag)]).await?;
-    assert_eq!(known.status(), 304);
+    let revalidated = pool.get_with(path, &[("if-none-match", &tag)]).await?;
+    assert_eq!(revalidated.status(), 304);
     let small = pool.get("/favicon.svg").await?;
     assert_eq!(header(&small, "content-type"), "image/svg+xml");
     assert_eq!(header(&small, "cache-control"), "no-cache");
@@ -59,13 +58,13 @@ async fn files_with_a_hash_in_their_name_are_kept_for_ever_and_sent_compressed()
 
 /// P9: untrusted text in a name or address can never run as a script in another user's browser.
 #[tokio::test]
-async fn the_page_runs_only_its_own_script_and_asks_only_the_nodes() -> anyhow::Result<()> {
+async fn csp_allows_only_own_scripts_and_node_connections() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     // The nodes are polled in the background, beginning at server startup.
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
     let policy = loop {
-        let answer = pool.get("/").await?;
-        let policy = header(&answer, "content-security-policy").to_owned();
+        let response = pool.get("/").await?;
+        let policy = header(&response, "content-security-policy").to_owned();
         if policy.contains("https://one.pool.example") || std::time::Instant::now() > deadline {
             break policy;
         }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
-use raftpool_api::{AdminCoinParts, AdminParts, AdminServer};
+use raftpool_api::{AdminCoinDeps, AdminDeps, AdminServer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::testing::MemoryCluster;
 use reqwest::header::HeaderValue;
@@ -32,28 +32,28 @@ pub struct AdminSocket {
 
 impl AdminSocket {
     pub async fn over(cluster: &Arc<MemoryCluster>) -> anyhow::Result<Self> {
-        Self::with(parts(cluster)).await
+        Self::with(admin_deps(cluster)).await
     }
 
     /// Starts a socket with the given dependencies. The default coin's control, bans and payouts
     /// are replaced by mocks that the test can access.
-    pub async fn with(mut parts: AdminParts) -> anyhow::Result<Self> {
+    pub async fn with(mut admin_deps: AdminDeps) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
         let control = Arc::new(TestControl::default());
         let bans = Arc::new(TestBans::default());
         let payouts = Arc::new(TestPayouts::default());
-        parts.coins[0].control = control.clone();
-        parts.coins[0].bans = bans.clone();
-        parts.coins[0].payouts = payouts.clone();
-        let server = AdminServer::start(&path, parts).await?;
+        admin_deps.coins[0].control = control.clone();
+        admin_deps.coins[0].bans = bans.clone();
+        admin_deps.coins[0].payouts = payouts.clone();
+        let server = AdminServer::start(&path, admin_deps).await?;
         let http = reqwest::Client::builder().unix_socket(path.as_path()).build()?;
         Ok(Self { http, path, server: Some(server), control, bans, payouts, _directory: directory })
     }
 
     /// Returns the status and body. Checks that a success is JSON with the same index as its
     /// header, and that any other response is a problem document.
-    pub async fn ask(
+    pub async fn request(
         &self,
         method: Method,
         path: &str,
@@ -68,7 +68,7 @@ impl AdminSocket {
     }
 
     /// Like [`Self::request`], but checks that neither the header nor the body has an index.
-    pub async fn ask_unindexed(
+    pub async fn request_unindexed(
         &self,
         method: Method,
         path: &str,
@@ -81,16 +81,16 @@ impl AdminSocket {
 
     /// Sends a GET request and fails unless the status is 200.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let (status, body) = self.ask(Method::GET, path, None).await?;
+        let (status, body) = self.request(Method::GET, path, None).await?;
         ensure!(status == 200, "{path}: {status} {body}");
         Ok(body)
     }
 
     /// Sends a POST request and fails unless the status is 200.
     pub async fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let (status, answer) = self.ask(Method::POST, path, Some(body)).await?;
-        ensure!(status == 200, "{path} {body}: {status} {answer}");
-        Ok(answer)
+        let (status, response) = self.request(Method::POST, path, Some(body)).await?;
+        ensure!(status == 200, "{path} {body}: {status} {response}");
+        Ok(response)
     }
 
     /// Returns the lines of an NDJSON response.
@@ -117,23 +117,23 @@ impl AdminSocket {
         let response = request.send().await?;
         let status = response.status();
         let kind = response.headers()["content-type"].to_str()?.to_owned();
-        let wanted = match status {
+        let expected = match status {
             StatusCode::OK => "application/json",
             _ => "application/problem+json",
         };
-        ensure!(kind == wanted, "{path}: {status} as {kind}");
+        ensure!(kind == expected, "{path}: {status} as {kind}");
         let index = response.headers().get("x-raftpool-index").cloned();
         Ok((status, index, response.json().await?))
     }
 }
 
 /// Returns default dependencies, for tests that start their own admin socket.
-pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
-    AdminParts {
+pub fn admin_deps(cluster: &Arc<MemoryCluster>) -> AdminDeps {
+    AdminDeps {
         cluster: cluster.clone(),
         clock: Arc::new(TestClock),
         drain: Arc::new(TestDrain::default()),
-        coins: vec![coin_parts(CoinId::DEFAULT)],
+        coins: vec![admin_coin_deps(CoinId::DEFAULT)],
         backups: Arc::new(NoBackups),
         verifier: Arc::new(crate::verifier::WithoutFiles),
         accounts: None,
@@ -141,8 +141,8 @@ pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
 }
 
 /// Returns the default dependencies for one coin.
-pub fn coin_parts(id: CoinId) -> AdminCoinParts {
-    AdminCoinParts {
+pub fn admin_coin_deps(id: CoinId) -> AdminCoinDeps {
+    AdminCoinDeps {
         id,
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::default()),

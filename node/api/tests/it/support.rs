@@ -1,6 +1,6 @@
 //! A running API server over an in-memory cluster.
 
-mod filling;
+mod populate;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use anyhow::{Context, ensure};
 use prometheus::Registry;
 use raftpool_api::{
-    About, AccountParts, Accounts, ApiConfig, ApiParts, ApiServer, ApiTls, CoinParts, SiteFile,
+    AccountDeps, Accounts, ApiConfig, ApiDeps, ApiServer, ApiTls, CoinDeps, PoolMetadata, SiteFile,
 };
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
@@ -19,10 +19,10 @@ use raftpool_secrets::Keyring;
 use reqwest::{Response, StatusCode};
 use serde_json::Value;
 
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 pub use crate::doubles::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
 use crate::gateways::TestGateways;
-use crate::notices::TestCourier;
+use crate::notifications::TestSender;
 
 pub const ALICE: &str = "xet:alice";
 pub const BOB: &str = "xet:bob";
@@ -32,12 +32,12 @@ pub const NETWORK_DIFFICULTY: u64 = 1_024;
 /// An API server with its ledger and mock dependencies.
 pub struct TestPool {
     pub cluster: Arc<MemoryCluster>,
-    pub facts: Arc<TestFacts>,
+    pub info: Arc<TestNodeInfo>,
     pub server: ApiServer,
     pub registry: Registry,
     pub http: reqwest::Client,
     pub accounts: Option<Accounts>,
-    pub courier: Arc<TestCourier>,
+    pub sender: Arc<TestSender>,
     pub clock: Arc<MovableClock>,
     pub issuer: Arc<TestIssuer>,
     tls: Option<ApiTls>,
@@ -52,10 +52,10 @@ struct Shared {
     cluster: Arc<MemoryCluster>,
     clock: Arc<MovableClock>,
     issuer: Arc<TestIssuer>,
-    courier: Arc<TestCourier>,
+    sender: Arc<TestSender>,
     keys: Option<Keyring>,
     tls: Option<ApiTls>,
-    other_coin: Option<CoinParts>,
+    other_coin: Option<CoinDeps>,
 }
 
 /// A clock that stays at [`NOW_MS`] until a test advances it.
@@ -130,15 +130,15 @@ impl TestPool {
         let first = Self::filled().await?;
         first.propose(finalize_version(1))?;
         // Some tests read thousands of workers in an unoptimized build.
-        let patient = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
-        let pool = first.beside(keys(), patient, |cluster| cluster).await?;
+        let long_timeout = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
+        let pool = first.add_node(keys(), long_timeout, |cluster| cluster).await?;
         Ok(Self { sequence: first.sequence, ..pool })
     }
 
     /// Starts a populated pool with accounts enabled and support for a second coin, which is not
     /// yet added to the ledger.
-    pub async fn supporting(
-        coin: CoinParts,
+    pub async fn with_supported_coin(
+        coin: CoinDeps,
         change: impl FnOnce(&mut ApiConfig),
     ) -> anyhow::Result<Self> {
         let first = Self::filled().await?;
@@ -156,7 +156,7 @@ impl TestPool {
     }
 
     /// Starts another node over the same ledger, with accounts that use `keys`.
-    pub async fn beside<C: Cluster>(
+    pub async fn add_node<C: Cluster>(
         &self,
         keys: Keyring,
         change: impl FnOnce(&mut ApiConfig),
@@ -166,7 +166,7 @@ impl TestPool {
             cluster: self.cluster.clone(),
             clock: self.clock.clone(),
             issuer: self.issuer.clone(),
-            courier: self.courier.clone(),
+            sender: self.sender.clone(),
             keys: Some(keys),
             tls: self.tls.clone(),
             other_coin: None,
@@ -180,33 +180,33 @@ impl TestPool {
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
         miners: axum::Router,
     ) -> anyhow::Result<Self> {
-        let Shared { cluster, clock, issuer, courier, keys, tls, other_coin } = shared;
-        let facts = Arc::new(TestFacts::default());
+        let Shared { cluster, clock, issuer, sender, keys, tls, other_coin } = shared;
+        let info = Arc::new(TestNodeInfo::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
         // Tests send many requests from a single address, so disable the rate limit.
         config.requests_per_minute_per_ip_max = 0;
         change(&mut config);
-        let accounts = keys.map(|keys| AccountParts {
+        let accounts = keys.map(|keys| AccountDeps {
             keys: Arc::new(keys),
             site_url: Some("https://pool.example".into()),
             pool_name: about().pool_name,
-            courier: courier.clone(),
+            sender: sender.clone(),
             gateways: Arc::new(TestGateways),
             registry: registry.clone(),
             // Keep normal priority, because other tests saturate the CPU.
             hashing_nice: 0,
         });
         let accounts = accounts.map(Accounts::start).transpose()?;
-        let default = CoinParts {
+        let default = CoinDeps {
             id: CoinId::DEFAULT,
-            live: facts.clone(),
+            live: info.clone(),
             control: Arc::new(TestControl::default()),
             issuer: issuer.clone(),
             about: about(),
             registry: registry.clone(),
         };
-        let parts = ApiParts {
+        let deps = ApiDeps {
             miners,
             tls: tls.clone(),
             accounts: accounts.clone(),
@@ -215,15 +215,15 @@ impl TestPool {
             coins: [default].into_iter().chain(other_coin).collect(),
             site: SITE.to_vec(),
         };
-        let server = ApiServer::start(config, parts).await?;
+        let server = ApiServer::start(config, deps).await?;
         Ok(Self {
             cluster,
-            facts,
+            info,
             server,
             registry,
             http: reqwest::Client::new(),
             accounts,
-            courier,
+            sender,
             clock,
             issuer,
             tls,
@@ -312,8 +312,8 @@ impl TestPool {
         })?;
         match committed.outcome {
             Outcome::Rejected(rejection) => anyhow::bail!("refused: {rejection}"),
-            Outcome::SharesCredited { refused, .. } if !refused.is_empty() => {
-                anyhow::bail!("shares refused: {refused:?}")
+            Outcome::SharesCredited { rejected, .. } if !rejected.is_empty() => {
+                anyhow::bail!("shares refused: {rejected:?}")
             }
             outcome => Ok(outcome),
         }
@@ -321,8 +321,8 @@ impl TestPool {
 }
 
 /// Returns the pool's operator-configured description.
-fn about() -> About {
-    About {
+fn about() -> PoolMetadata {
+    PoolMetadata {
         pool_name: Some("Test pool".into()),
         explorer_block_url: Some("https://explorer.example/{hash}".into()),
         address_prefix: "xet",
@@ -330,7 +330,7 @@ fn about() -> About {
         algorithm: "XelisHash",
         family: "xelis",
         miningcore_pool_ids: vec!["xel1".into(), "xel1-solo".into()],
-        ..About::default()
+        ..PoolMetadata::default()
     }
 }
 

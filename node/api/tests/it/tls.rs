@@ -38,17 +38,17 @@ const NAME: &str = "pool.example";
 const DEADLINE: Duration = Duration::from_secs(20);
 
 /// A PROXY protocol v2 header with the source address 203.0.113.7.
-const FROM_VISITOR: &[u8] =
+const PROXY_HEADER: &[u8] =
     b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\xcb\0\x71\x07\x7f\0\0\x01\x11\x5c\0\x50";
 
 /// A pool that serves TLS, with the certificate that test clients trust.
-struct Scene {
+struct TlsFixture {
     pool: TestPool,
     certificate: CertificateDer<'static>,
     redirects: watch::Sender<bool>,
 }
 
-impl Scene {
+impl TlsFixture {
     async fn begin(change: impl FnOnce(&mut ApiConfig), hsts_seconds: u64) -> anyhow::Result<Self> {
         let pair = KeyPair::generate()?;
         let certificate = CertificateParams::new(vec![NAME.to_owned()])?.self_signed(&pair)?;
@@ -65,17 +65,17 @@ impl Scene {
         };
         let miners = Router::new()
             .route("/getwork/{address}/{worker}", get(echo))
-            .route("/getwork/visitor", get(visitor))
+            .route("/getwork/visitor", get(peer_info))
             .route("/getwork/host", get(host));
         Ok(Self { pool: TestPool::with_tls(change, miners, tls).await?, certificate, redirects })
     }
 
     async fn connect(&self, name: &str, protocol: &str) -> anyhow::Result<TlsStream<TcpStream>> {
         let stream = TcpStream::connect(self.pool.server.local_addr()).await?;
-        self.agree(stream, name, protocol).await
+        self.handshake(stream, name, protocol).await
     }
 
-    async fn agree(
+    async fn handshake(
         &self,
         stream: TcpStream,
         name: &str,
@@ -95,8 +95,8 @@ impl Scene {
     }
 
     /// Sends one HTTP/1.1 request over TLS.
-    async fn ask(&self, path: &str) -> anyhow::Result<String> {
-        ask_over(self.connect(NAME, "http/1.1").await?, path).await
+    async fn request(&self, path: &str) -> anyhow::Result<String> {
+        request_over(self.connect(NAME, "http/1.1").await?, path).await
     }
 
     async fn connect_http_2(&self) -> anyhow::Result<SendRequest<Body>> {
@@ -107,12 +107,12 @@ impl Scene {
     }
 }
 
-async fn ask_over(mut stream: TlsStream<TcpStream>, path: &str) -> anyhow::Result<String> {
+async fn request_over(mut stream: TlsStream<TcpStream>, path: &str) -> anyhow::Result<String> {
     let request = format!("GET {path} HTTP/1.1\r\nHost: {NAME}\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await?;
-    let mut answer = Vec::new();
-    tokio::time::timeout(DEADLINE, stream.read_to_end(&mut answer)).await??;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    let mut response = Vec::new();
+    tokio::time::timeout(DEADLINE, stream.read_to_end(&mut response)).await??;
+    Ok(String::from_utf8_lossy(&response).into_owned())
 }
 
 async fn echo(upgrade: WebSocketUpgrade) -> Response {
@@ -133,45 +133,45 @@ async fn get_over(
     Ok(tokio::time::timeout(DEADLINE, http.send_request(request)).await??)
 }
 
-async fn echoes<S>(mut socket: tokio_tungstenite::WebSocketStream<S>) -> anyhow::Result<()>
+async fn assert_echoes<S>(mut socket: tokio_tungstenite::WebSocketStream<S>) -> anyhow::Result<()>
 where
     S: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin,
 {
     socket.send(Message::text("work")).await?;
-    let said = socket.next().await.context("closed")??;
-    ensure!(said.to_text()? == "work");
+    let received = socket.next().await.context("closed")??;
+    ensure!(received.to_text()? == "work");
     Ok(())
 }
 
 #[tokio::test]
 async fn plain_http_tls_and_both_web_sockets_share_a_port() -> anyhow::Result<()> {
-    let scene = Scene::begin(|_| {}, 0).await?;
-    let plain = scene.pool.get("/livez").await?;
+    let fixture = TlsFixture::begin(|_| {}, 0).await?;
+    let plain = fixture.pool.get("/livez").await?;
     assert_eq!(plain.status(), 200);
-    let encrypted = scene.ask("/livez").await?;
+    let encrypted = fixture.request("/livez").await?;
     assert!(encrypted.starts_with("HTTP/1.1 200 "), "{encrypted}");
     assert!(!encrypted.contains("strict-transport-security"), "{encrypted}");
 
-    let address = scene.pool.server.local_addr();
+    let address = fixture.pool.server.local_addr();
     let path = "/getwork/xet:alice/garage";
     let (socket, _) = tokio_tungstenite::connect_async(format!("ws://{address}{path}")).await?;
-    echoes(socket).await?;
-    let stream = scene.connect(NAME, "http/1.1").await?;
+    assert_echoes(socket).await?;
+    let stream = fixture.connect(NAME, "http/1.1").await?;
     let (socket, _) = tokio_tungstenite::client_async(format!("ws://{NAME}{path}"), stream).await?;
-    echoes(socket).await
+    assert_echoes(socket).await
 }
 
 #[tokio::test]
-async fn a_client_that_wants_another_name_refuses_and_others_go_on() -> anyhow::Result<()> {
-    let scene = Scene::begin(|_| {}, 0).await?;
-    let refused = scene.connect("other.example", "h2").await;
-    assert!(refused.is_err(), "the certificate is for {NAME} alone");
-    assert!(scene.ask("/livez").await?.starts_with("HTTP/1.1 200 "));
+async fn handshake_for_wrong_name_fails_without_affecting_others() -> anyhow::Result<()> {
+    let fixture = TlsFixture::begin(|_| {}, 0).await?;
+    let rejected = fixture.connect("other.example", "h2").await;
+    assert!(rejected.is_err(), "the certificate is for {NAME} alone");
+    assert!(fixture.request("/livez").await?.starts_with("HTTP/1.1 200 "));
     Ok(())
 }
 
 /// Responds with the peer's IP address and the scheme.
-async fn visitor(
+async fn peer_info(
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     scheme: Option<Extension<Scheme>>,
 ) -> String {
@@ -186,86 +186,85 @@ async fn host(headers: HeaderMap) -> String {
 }
 
 #[tokio::test]
-async fn a_balancer_that_passes_tls_on_says_whom_it_brings_if_it_is_named() -> anyhow::Result<()> {
-    for (is_named, expected) in [(true, Some("203.0.113.7 over https")), (false, None)] {
+async fn proxy_header_before_tls_is_accepted_only_from_trusted_proxy() -> anyhow::Result<()> {
+    for (is_trusted, expected) in [(true, Some("203.0.113.7 over https")), (false, None)] {
         let name = |config: &mut ApiConfig| {
             let network = "127.0.0.0/8".parse().expect("a network");
-            config.proxied_from = Vec::from_iter(is_named.then_some(network));
+            config.proxied_from = Vec::from_iter(is_trusted.then_some(network));
         };
-        let scene = Scene::begin(name, 0).await?;
-        let mut stream = TcpStream::connect(scene.pool.server.local_addr()).await?;
-        stream.write_all(FROM_VISITOR).await?;
-        let stream = scene.agree(stream, NAME, "http/1.1").await;
-        let answer = match stream {
-            Ok(stream) => Some(ask_over(stream, "/getwork/visitor").await?),
+        let fixture = TlsFixture::begin(name, 0).await?;
+        let mut stream = TcpStream::connect(fixture.pool.server.local_addr()).await?;
+        stream.write_all(PROXY_HEADER).await?;
+        let stream = fixture.handshake(stream, NAME, "http/1.1").await;
+        let response = match stream {
+            Ok(stream) => Some(request_over(stream, "/getwork/visitor").await?),
             Err(_) => None,
         };
-        let seen = answer.as_deref().and_then(|answer| answer.lines().last());
+        let seen = response.as_deref().and_then(|response| response.lines().last());
         assert_eq!(seen, expected);
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn whom_a_balancer_brings_in_plain_gets_his_page_and_the_connections_of_one()
--> anyhow::Result<()> {
+async fn proxied_plain_client_is_not_redirected_and_is_limited_per_ip() -> anyhow::Result<()> {
     let limits = |config: &mut ApiConfig| {
         config.proxied_from = vec!["127.0.0.0/8".parse().expect("a network")];
         config.connections_per_ip_max = 1;
     };
-    let scene = Scene::begin(limits, 0).await?;
-    let bring = async || {
-        let mut stream = TcpStream::connect(scene.pool.server.local_addr()).await?;
+    let fixture = TlsFixture::begin(limits, 0).await?;
+    let connect_via_proxy = async || {
+        let mut stream = TcpStream::connect(fixture.pool.server.local_addr()).await?;
         let request = format!("GET / HTTP/1.1\r\nHost: {NAME}\r\nAccept: text/html\r\n\r\n");
         // Use a single write, because a rejected connection may be closed before a second one.
-        let all = [FROM_VISITOR, request.as_bytes()].concat();
+        let all = [PROXY_HEADER, request.as_bytes()].concat();
         stream.write_all(&all).await?;
-        let mut answer = [0; 12];
-        let read = tokio::time::timeout(DEADLINE, stream.read_exact(&mut answer)).await?;
-        Ok::<_, anyhow::Error>((stream, read.is_ok().then_some(answer)))
+        let mut response = [0; 12];
+        let read = tokio::time::timeout(DEADLINE, stream.read_exact(&mut response)).await?;
+        Ok::<_, anyhow::Error>((stream, read.is_ok().then_some(response)))
     };
     // The load balancer may have terminated TLS, in which case a redirect to HTTPS would loop
     // forever.
-    let (first, answer) = bring().await?;
-    assert_eq!(answer.as_ref(), Some(b"HTTP/1.1 200"));
-    let (_, refused) = bring().await?;
-    assert_eq!(refused, None, "a second connection of one visitor");
+    let (first, response) = connect_via_proxy().await?;
+    assert_eq!(response.as_ref(), Some(b"HTTP/1.1 200"));
+    let (_, rejected) = connect_via_proxy().await?;
+    assert_eq!(rejected, None, "a second connection of one visitor");
     drop(first);
     Ok(())
 }
 
 #[tokio::test]
-async fn whoever_begins_and_waits_is_closed_and_counts_until_then() -> anyhow::Result<()> {
+async fn stalled_connections_count_toward_limit_until_closed() -> anyhow::Result<()> {
     hide_stalls();
     let limits = |config: &mut ApiConfig| {
         config.header_timeout_ms = 1_000;
         config.connections_per_ip_max = 3;
     };
-    let scene = Scene::begin(limits, 0).await?;
-    let address = scene.pool.server.local_addr();
+    let fixture = TlsFixture::begin(limits, 0).await?;
+    let address = fixture.pool.server.local_addr();
     let mut waiting = Vec::new();
     for begin in [&b""[..], b"\x16", b"G"] {
         let mut stream = TcpStream::connect(address).await?;
         stream.write_all(begin).await?;
         waiting.push(stream);
     }
-    let mut further = TcpStream::connect(address).await?;
-    let read = tokio::time::timeout(DEADLINE, further.read(&mut [0; 8])).await?;
+    let mut extra = TcpStream::connect(address).await?;
+    let read = tokio::time::timeout(DEADLINE, extra.read(&mut [0; 8])).await?;
     assert!(matches!(read, Ok(0) | Err(_)), "a fourth is closed at once");
     for mut stream in waiting {
         let mut rest = Vec::new();
         let closed = tokio::time::timeout(DEADLINE, stream.read_to_end(&mut rest)).await;
         assert!(closed.is_ok(), "still open");
     }
-    assert!(scene.ask("/livez").await?.starts_with("HTTP/1.1 200 "));
+    assert!(fixture.request("/livez").await?.starts_with("HTTP/1.1 200 "));
     Ok(())
 }
 
 #[tokio::test]
-async fn a_browser_holds_many_streams_of_events_and_still_gets_answers() -> anyhow::Result<()> {
-    let scene = Scene::begin(|_| {}, 0).await?;
-    scene.pool.set_up()?;
-    let mut http = scene.connect_http_2().await?;
+async fn http_2_serves_requests_alongside_many_event_streams() -> anyhow::Result<()> {
+    let fixture = TlsFixture::begin(|_| {}, 0).await?;
+    fixture.pool.set_up()?;
+    let mut http = fixture.connect_http_2().await?;
     let mut streams = Vec::new();
     for _ in 0..12 {
         let stream = get_over(&mut http, "/api/v1/events?topics=pool").await?;
@@ -277,16 +276,16 @@ async fn a_browser_holds_many_streams_of_events_and_still_gets_answers() -> anyh
         let first: Bytes = first.context("no event")??;
         assert!(!first.is_empty());
     }
-    let answer = get_over(&mut http, "/api/v1/pool").await?;
-    assert_eq!(answer.status(), 200);
+    let response = get_over(&mut http, "/api/v1/pool").await?;
+    assert_eq!(response.status(), 200);
     Ok(())
 }
 
 #[tokio::test]
-async fn requests_at_a_time_count_like_connections_and_name_their_host() -> anyhow::Result<()> {
-    let scene = Scene::begin(|config| config.connections_per_ip_max = 3, 0).await?;
-    scene.pool.set_up()?;
-    let mut http = scene.connect_http_2().await?;
+async fn http_2_streams_count_toward_connection_limit_and_set_host() -> anyhow::Result<()> {
+    let fixture = TlsFixture::begin(|config| config.connections_per_ip_max = 3, 0).await?;
+    fixture.pool.set_up()?;
+    let mut http = fixture.connect_http_2().await?;
     let mut streams = Vec::new();
     for _ in 0..3 {
         let stream = get_over(&mut http, "/api/v1/events?topics=pool").await?;
@@ -302,24 +301,24 @@ async fn requests_at_a_time_count_like_connections_and_name_their_host() -> anyh
         Ok::<_, anyhow::Error>(())
     };
     tokio::time::timeout(DEADLINE, free).await??;
-    let answer = get_over(&mut http, "/getwork/host").await?;
-    let host = axum::body::to_bytes(Body::new(answer.into_body()), 100).await?;
+    let response = get_over(&mut http, "/getwork/host").await?;
+    let host = axum::body::to_bytes(Body::new(response.into_body()), 100).await?;
     assert_eq!(host, NAME);
     Ok(())
 }
 
 #[tokio::test]
-async fn http_2_ends_with_the_api_and_when_it_has_nothing_to_do() -> anyhow::Result<()> {
+async fn http_2_connection_closes_when_idle_and_on_shutdown() -> anyhow::Result<()> {
     hide_stalls();
     let limits = |config: &mut ApiConfig| {
         config.header_timeout_ms = 1_000;
         config.shutdown_timeout_ms = 100;
     };
-    let scene = Scene::begin(limits, 0).await?;
-    scene.pool.set_up()?;
-    let mut idle = scene.connect_http_2().await?;
+    let fixture = TlsFixture::begin(limits, 0).await?;
+    fixture.pool.set_up()?;
+    let mut idle = fixture.connect_http_2().await?;
     assert_eq!(get_over(&mut idle, "/livez").await?.status(), 200);
-    let mut busy = scene.connect_http_2().await?;
+    let mut busy = fixture.connect_http_2().await?;
     let stream = get_over(&mut busy, "/api/v1/events?topics=pool").await?;
     let closed = async {
         while idle.ready().await.is_ok() {
@@ -329,64 +328,64 @@ async fn http_2_ends_with_the_api_and_when_it_has_nothing_to_do() -> anyhow::Res
     tokio::time::timeout(DEADLINE, closed).await?;
     assert!(busy.ready().await.is_ok(), "a stream keeps its connection");
 
-    let TestPool { server, facts, .. } = scene.pool;
+    let TestPool { server, info, .. } = fixture.pool;
     tokio::time::timeout(DEADLINE, server.shutdown()).await?;
-    assert_eq!(Arc::strong_count(&facts), 1, "the API has let go of the node");
+    assert_eq!(Arc::strong_count(&info), 1, "the API has let go of the node");
     drop(stream);
     Ok(())
 }
 
 #[tokio::test]
-async fn only_pages_for_browsers_move_to_https() -> anyhow::Result<()> {
-    let scene = Scene::begin(|_| {}, 86_400).await?;
+async fn only_browser_pages_are_redirected_to_https() -> anyhow::Result<()> {
+    let fixture = TlsFixture::begin(|_| {}, 86_400).await?;
     let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build()?;
     let page = "text/html,application/xhtml+xml";
-    let moved = async |path: &str, headers: &[(&str, &str)]| {
-        let mut request = http.get(scene.pool.url(path)).header("host", NAME);
+    let redirect_target = async |path: &str, headers: &[(&str, &str)]| {
+        let mut request = http.get(fixture.pool.url(path)).header("host", NAME);
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        let answer = request.send().await?;
-        let hsts = answer.headers().get("strict-transport-security");
+        let response = request.send().await?;
+        let hsts = response.headers().get("strict-transport-security");
         ensure!(hsts.is_none(), "{path}: only over TLS");
-        let place = answer.headers().get("location");
-        let place = place.map(|place| place.to_str().map(str::to_owned));
-        ensure!(place.is_some() == (answer.status() == 308), "{path}");
-        Ok::<_, anyhow::Error>(place.transpose()?)
+        let location = response.headers().get("location");
+        let location = location.map(|location| location.to_str().map(str::to_owned));
+        ensure!(location.is_some() == (response.status() == 308), "{path}");
+        Ok::<_, anyhow::Error>(location.transpose()?)
     };
     let accept = ("accept", page);
-    let place = moved("/miners/xet:alice?tab=workers", &[accept]).await?;
+    let location = redirect_target("/miners/xet:alice?tab=workers", &[accept]).await?;
     let expected = format!("https://{NAME}/miners/xet:alice?tab=workers");
-    assert_eq!(place, Some(expected));
+    assert_eq!(location, Some(expected));
     for path in ["/api/v1/pool", "/livez", "/readyz", "/metrics", "/getwork/a/b", "/favicon.svg"] {
-        assert_eq!(moved(path, &[accept]).await?, None, "{path}");
+        assert_eq!(redirect_target(path, &[accept]).await?, None, "{path}");
     }
-    assert_eq!(moved("/", &[("accept", "*/*")]).await?, None, "a program");
-    for sign in ["x-forwarded-proto", "x-forwarded-for", "forwarded", "via"] {
-        let place = moved("/", &[accept, (sign, "x")]).await?;
-        assert_eq!(place, None, "may have come over TLS to a proxy: {sign}");
+    assert_eq!(redirect_target("/", &[("accept", "*/*")]).await?, None, "a program");
+    for proxy_header in ["x-forwarded-proto", "x-forwarded-for", "forwarded", "via"] {
+        let location = redirect_target("/", &[accept, (proxy_header, "x")]).await?;
+        assert_eq!(location, None, "may have come over TLS to a proxy: {proxy_header}");
     }
-    let tunnel = scene.pool.get_with("/", &[accept]).await?;
+    let tunnel = fixture.pool.get_with("/", &[accept]).await?;
     assert_eq!(tunnel.status(), 200, "no certificate is for an IP address");
-    scene.redirects.send(false)?;
-    assert_eq!(moved("/", &[accept]).await?, None, "switched off");
+    fixture.redirects.send(false)?;
+    assert_eq!(redirect_target("/", &[accept]).await?, None, "switched off");
 
-    let encrypted = scene.ask("/").await?;
+    let encrypted = fixture.request("/").await?;
     let hsts = "strict-transport-security: max-age=86400\r\n";
     assert!(encrypted.contains(hsts), "{encrypted}");
     Ok(())
 }
 
 #[tokio::test]
-async fn accounts_are_served_over_tls_and_not_beside_it() -> anyhow::Result<()> {
-    let mut scene = Scene::begin(|_| {}, 0).await?;
-    scene.pool.set_up()?;
-    scene.pool.propose(finalize_version(1))?;
-    scene.pool = scene.pool.beside(keys(), |_| {}, |cluster| cluster).await?;
+async fn accounts_are_served_only_over_tls() -> anyhow::Result<()> {
+    let mut fixture = TlsFixture::begin(|_| {}, 0).await?;
+    fixture.pool.set_up()?;
+    fixture.pool.propose(finalize_version(1))?;
+    fixture.pool = fixture.pool.add_node(keys(), |_| {}, |cluster| cluster).await?;
     let path = "/api/v1/account/service";
-    let answer = scene.ask(path).await?;
-    ensure!(answer.contains(r#""state":"on""#), "{answer}");
-    let plain = scene.pool.browser().with("host", NAME).get(path).await?;
+    let response = fixture.request(path).await?;
+    ensure!(response.contains(r#""state":"on""#), "{response}");
+    let plain = fixture.pool.browser().with("host", NAME).get(path).await?;
     assert_eq!(plain.expect(200)?["state"], "tls_required");
     Ok(())
 }

@@ -21,7 +21,11 @@ fn row(table: Table, number: u64) -> Row {
     table.columns().iter().enumerate().map(value).collect()
 }
 
-fn write(archive: &ArchiveDirectory, table: Table, rows: &[Row]) -> Result<ArchiveFile, Failure> {
+fn write(
+    archive: &ArchiveDirectory,
+    table: Table,
+    rows: &[Row],
+) -> Result<ArchiveFile, ArchiverError> {
     write_rows(archive, "coin/table/0001", table, |sink| rows.iter().cloned().try_for_each(sink))
 }
 
@@ -42,7 +46,7 @@ fn scan(
 }
 
 #[test]
-fn every_table_returns_extreme_values_exactly() {
+fn extreme_values_round_trip_in_every_table() {
     let root = tempfile::tempdir().unwrap();
     let archive = ArchiveDirectory::new(root.path().join("archive"));
     for table in Table::ALL {
@@ -81,7 +85,7 @@ fn a_value_of_more_than_38_digits_is_an_error() {
 }
 
 #[test]
-fn a_missing_or_damaged_file_is_named_even_if_its_rows_are_cached() {
+fn missing_or_damaged_file_is_reported_despite_cached_rows() {
     let root = tempfile::tempdir().unwrap();
     let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Lines);
     let file = write(&archive, table, &[row(table, 1)]).unwrap();

@@ -40,7 +40,7 @@ impl Footer {
             let problem = format!("the columns are not those of table {}", table.name());
             return Err(ParquetError::General(problem));
         }
-        let groups = metadata.row_groups().iter().map(Group::of);
+        let groups = metadata.row_groups().iter().map(Group::from_metadata);
         Ok(Self {
             table,
             schema: SchemaDescriptor::new(schema(table)?),
@@ -124,7 +124,7 @@ impl Footer {
 }
 
 impl Group {
-    fn of(group: &RowGroupMetaData) -> Result<Self> {
+    fn from_metadata(group: &RowGroupMetaData) -> Result<Self> {
         let key_max = match group.column(0).statistics() {
             Some(Statistics::Int64(statistics)) => statistics.max_opt().copied(),
             _ => None,

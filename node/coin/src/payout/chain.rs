@@ -45,16 +45,19 @@ pub trait PayoutChain: Send + Sync + 'static {
     fn daemons(&self) -> Arc<dyn Daemon>;
 
     /// Returns the daemons that are currently trusted, the preferred one first.
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>>;
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>>;
 
     /// Returns the name and problem of each configured daemon that is not currently trusted.
-    fn missing_opinions(&self) -> Vec<(String, String)>;
+    fn untrusted_daemons(&self) -> Vec<(String, String)>;
 
     /// Returns the preferred daemon's sync status relative to its peers.
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>>;
 
     /// Sends a signed transaction to every daemon and returns the status with the response text.
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>>;
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>>;
 
     /// Removes a transaction from the daemons' mempools, so that it is validated again when
     /// resubmitted.
@@ -75,7 +78,7 @@ pub trait PayoutChain: Send + Sync + 'static {
     fn check_payee(&self, address: &str) -> Result<(), String>;
 
     /// Returns how many of the leading payees fit into one transaction, which is at least one.
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize;
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize;
 
     /// Maps a transfer in a wallet's history to its payee's address in the ledger.
     fn payee_of(
@@ -139,15 +142,15 @@ pub struct SyncStatus {
 
 /// The daemons' response to a submitted transaction. No variant proves whether it will execute.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answer {
+pub enum SubmitStatus {
     /// The transaction is pending or has already executed.
-    Taken,
+    Accepted,
     /// Another transaction uses the slot, or the slot is not valid for the current chain state.
     SlotContested,
     /// The daemons may accept the transaction later.
     TryLater,
     /// The daemons reject these bytes. Repeated rejections lead to a new variant.
-    Refused,
+    Rejected,
     /// The transaction may or may not have arrived.
     Unknown,
 }

@@ -37,7 +37,7 @@ pub trait Wallet: Send + Sync + 'static {
 
     /// Returns whether the wallet's history contains the entry. It does not if the wallet was
     /// restored from a later height. Only called on output-based chains.
-    fn knows(&self, _entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+    fn has_history_entry(&self, _entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async { Ok(true) })
     }
 

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::sales::{Sale, awaits_approval, provider_title};
-use raftpool_ledger::text::counted;
+use raftpool_ledger::text::pluralize;
 
 use super::{Driver, Snapshot};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, ProviderError};
@@ -14,7 +14,7 @@ const OUTAGE_MS_MIN: u64 = 5 * MINUTE_MS;
 const SENDING_MS_MAX: u64 = HOUR_MS;
 const SENT_MS_MAX: u64 = 2 * DAY_MS;
 /// Maximum number of sales listed in one alarm.
-const NAMED_MAX: usize = 10;
+const LISTED_MAX: usize = 10;
 
 /// The kind of an alarm. Each kind has its own runbook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,26 +66,26 @@ impl Driver {
             ),
             false => format!("paused: {}", gateway.reason),
         });
-        let obstacle = self.obstacle(open).filter(|_| snapshot.is_needed());
+        let blocker = self.blocker(open).filter(|_| snapshot.is_needed());
         let unknown = open.iter().filter(|sale| is_unresolved(sale));
         let refunded = snapshot.refunded.iter().map(|sale| sale.id);
-        let unrecorded = self.tenure.unrecorded_refunds.iter();
+        let unrecorded = self.leader_state.unrecorded_refunds.iter();
         let unresolved = [
-            named("without a known outcome", unknown.map(with_reason)),
-            named("with an unsettled refund", refunded),
-            named("with a refund that waits for the upgrade to be finalized", unrecorded),
+            describe_sales("without a known outcome", unknown.map(with_reason)),
+            describe_sales("with an unsettled refund", refunded),
+            describe_sales("with a refund that waits for the upgrade to be finalized", unrecorded),
         ];
         let unresolved = unresolved.into_iter().flatten();
         let unresolved = unresolved.reduce(|all, more| format!("{all}; {more}"));
         let unapproved = open.iter().filter(|sale| awaits_approval(sale));
-        let unapproved = named("awaiting approval", unapproved.map(|sale| sale.id));
+        let unapproved = describe_sales("awaiting approval", unapproved.map(|sale| sale.id));
         let found = [
-            (AlarmKind::Unavailable, obstacle),
+            (AlarmKind::Unavailable, blocker),
             (AlarmKind::Paused, paused),
             (AlarmKind::Unresolved, unresolved),
             (AlarmKind::ApprovalWanted, unapproved),
         ];
-        let title = provider_title(self.parts.id);
+        let title = provider_title(self.deps.id);
         let alarm = |(kind, detail): (AlarmKind, Option<String>)| {
             let detail = format!("{title}: {}", detail?);
             Some(Alarm { kind, detail })
@@ -93,24 +93,24 @@ impl Driver {
         found.into_iter().filter_map(alarm).collect()
     }
 
-    fn obstacle(&self, open: &[Sale]) -> Option<String> {
-        if let Err(cause) = &self.parts.provider {
+    fn blocker(&self, open: &[Sale]) -> Option<String> {
+        if let Err(cause) = &self.deps.provider {
             return Some(format!("the leader cannot pay: {cause}"));
         }
         let is_unreadable = |sale: &Sale| {
             matches!(sale.state(), SaleState::Reserved | SaleState::Sending)
                 && self.payment(sale).is_none()
         };
-        if self.parts.keys.is_none() || open.iter().any(is_unreadable) {
+        if self.deps.keys.is_none() || open.iter().any(is_unreadable) {
             return Some("the leader cannot decrypt destinations; check accounts.key_file".into());
         }
-        if let Some((since_ms, error)) = &self.tenure.failure {
+        if let Some((since_ms, error)) = &self.leader_state.failure {
             let is_lasting = self.now_ms() >= since_ms + OUTAGE_MS_MIN;
             if is_lasting || matches!(error, ProviderError::Denied(_)) {
                 return Some(format!("cannot use the provider: {error}"));
             }
         }
-        let failure = self.tenure.reconciliation_failure.as_ref()?;
+        let failure = self.leader_state.reconciliation_failure.as_ref()?;
         Some(format!("cannot reconcile: {failure}"))
     }
 }
@@ -123,11 +123,11 @@ fn with_reason(sale: &Sale) -> String {
 }
 
 /// Formats the count and IDs of the payments in a condition. Returns `None` if there are none.
-fn named(condition: &str, sales: impl Iterator<Item = impl Display>) -> Option<String> {
+fn describe_sales(condition: &str, sales: impl Iterator<Item = impl Display>) -> Option<String> {
     let mut ids: Vec<String> = sales.map(|sale| format!("#{sale}")).collect();
-    let count = counted(ids.len(), "payment");
-    if ids.len() > NAMED_MAX {
-        let more = ids.split_off(NAMED_MAX).len();
+    let count = pluralize(ids.len(), "payment");
+    if ids.len() > LISTED_MAX {
+        let more = ids.split_off(LISTED_MAX).len();
         ids.push(format!("and {more} more"));
     }
     (!ids.is_empty()).then(|| format!("{count} {condition}: {}", ids.join(", ")))

@@ -13,7 +13,7 @@ use super::reconcile::{MARGIN_MS, is_live};
 use super::send::net_amount;
 use super::{Driver, Step};
 use crate::paypal::transaction_id;
-use crate::{Listed, Listing, Provider, ProviderError};
+use crate::{ListedPayment, Listing, Provider, ProviderError};
 
 impl Driver {
     /// Matches keyless payments to `sales`, sets their keys, and moves them to the listing's
@@ -25,7 +25,7 @@ impl Driver {
         listing: &mut Listing,
     ) -> Step {
         let recent: BTreeSet<&str> = sales.iter().map(|it| it.provider_id.as_str()).collect();
-        self.tenure.transaction_ids.retain(|id, _| recent.contains(id.as_str()));
+        self.leader_state.transaction_ids.retain(|id, _| recent.contains(id.as_str()));
         let listed: BTreeSet<String> = listing.payments.iter().map(|it| it.key.clone()).collect();
         let mut by_id = BTreeMap::new();
         for payment in std::mem::take(&mut listing.keyless) {
@@ -43,7 +43,7 @@ impl Driver {
             }
             if let Some(payment) = found {
                 let key = sale.key.clone();
-                listing.payments.push(Listed { key, ..payment });
+                listing.payments.push(ListedPayment { key, ..payment });
             }
         }
         listing.keyless = by_id.into_values().collect();
@@ -57,11 +57,11 @@ impl Driver {
         provider: &dyn Provider,
         sale: &Sale,
     ) -> Step<Option<String>> {
-        if let Some(id) = self.tenure.transaction_ids.get(&sale.provider_id) {
+        if let Some(id) = self.leader_state.transaction_ids.get(&sale.provider_id) {
             return Ok(Some(id.clone()));
         }
         let record = match provider.look_up(&sale.provider_id).await {
-            Ok(record) => record.filter(|record| self.is_of(sale, record)),
+            Ok(record) => record.filter(|record| self.matches_sale(sale, record)),
             // A mistyped ID must be reported as a difference instead of aborting the
             // reconciliation.
             Err(ProviderError::Rejected(_)) => None,
@@ -69,7 +69,7 @@ impl Driver {
         };
         let id = record.and_then(|record| record.transaction_id);
         if let Some(id) = &id {
-            self.tenure.transaction_ids.insert(sale.provider_id.clone(), id.clone());
+            self.leader_state.transaction_ids.insert(sale.provider_id.clone(), id.clone());
         }
         Ok(id)
     }
@@ -78,7 +78,7 @@ impl Driver {
 /// Describes the unmatched payments that may belong to a returned sale or to a sale lost in a
 /// restore.
 pub(super) fn differences(
-    unmatched: &[Listed],
+    unmatched: &[ListedPayment],
     sales: &[Sale],
     gateway: &Gateway,
     since_ms: u64,

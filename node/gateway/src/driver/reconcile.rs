@@ -13,13 +13,13 @@ use std::ops::Range;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
-    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, provider_name, refunded_minor,
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, format_fiat, provider_name, refunded_minor,
     state_name,
 };
 
 use super::send::{fee_minor, net_amount};
 use super::{Driver, Snapshot, Step, keyless};
-use crate::{Attribution, DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
+use crate::{Attribution, DAY_MS, ListedPayment, MINUTE_MS, Provider, Record, Status};
 
 const INTERVAL_MS: u64 = DAY_MS;
 /// The interval after a failure, and while differences or a restore keep the gateway paused.
@@ -48,12 +48,12 @@ impl Driver {
         let gateway = &snapshot.gateway;
         let is_urgent = gateway.must_reconcile || has_open_differences(gateway);
         let due_ms = gateway.reconciled_at_ms + if is_urgent { RETRY_MS } else { INTERVAL_MS };
-        if now_ms < due_ms.max(self.tenure.next_reconciliation_ms) {
+        if now_ms < due_ms.max(self.leader_state.next_reconciliation_ms) {
             return Ok(());
         }
-        self.tenure.next_reconciliation_ms = now_ms + RETRY_MS;
+        self.leader_state.next_reconciliation_ms = now_ms + RETRY_MS;
         let result = self.reconcile(&*provider, &snapshot).await;
-        self.tenure.reconciliation_failure = result.as_ref().err().map(ToString::to_string);
+        self.leader_state.reconciliation_failure = result.as_ref().err().map(ToString::to_string);
         result
     }
 
@@ -69,7 +69,7 @@ impl Driver {
             return Ok(());
         }
         // A deposed leader must not compare the list with a stale ledger.
-        self.parts.cluster.linearize().await?;
+        self.deps.cluster.linearize().await?;
         let sales = self.sales_since(from_ms)?;
         self.identify(provider, &sales, &mut listing).await?;
         let comparison = Comparison {
@@ -77,24 +77,24 @@ impl Driver {
             period: since_ms..until_ms,
             is_restored: gateway.must_reconcile,
         };
-        let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
+        let mut by_key: BTreeMap<&str, Vec<&ListedPayment>> = BTreeMap::new();
         for payment in &listing.payments {
             by_key.entry(payment.key.as_str()).or_default().push(payment);
         }
         let mut differences = unlisted(&sales, &by_key, from_ms, &comparison.period);
         differences.extend(keyless::differences(&listing.keyless, &sales, gateway, since_ms));
-        self.tenure.unrecorded_refunds.clear();
+        self.leader_state.unrecorded_refunds.clear();
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
             differences.extend(difference);
         }
         if !differences.is_empty() {
-            let (provider, count) = (provider_name(self.parts.id), differences.len());
+            let (provider, count) = (provider_name(self.deps.id), differences.len());
             tracing::error!(provider, count, "the ledger differs from the provider's records");
         }
         differences.truncate(DIFFERENCES_MAX);
         let result = ReconcileGateway {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             since_ms,
             until_ms,
             payments: listing.payments.len() as u64,
@@ -117,7 +117,7 @@ impl Driver {
                 if sale.reserved_at_ms < from_ms && !sale.is_restored {
                     return Ok(sales);
                 }
-                if sale.provider() == self.parts.id {
+                if sale.provider() == self.deps.id {
                     sales.push(sale);
                 }
             }
@@ -129,9 +129,9 @@ impl Driver {
     async fn compare(
         &mut self,
         run: &Comparison<'_>,
-        payments: &[&Listed],
+        payments: &[&ListedPayment],
     ) -> Step<Option<String>> {
-        let live: Vec<&Listed> = payments.iter().copied().filter(|it| is_live(it)).collect();
+        let live: Vec<&ListedPayment> = payments.iter().copied().filter(|it| is_live(it)).collect();
         let Some(payment) = live.first().or(payments.first()).copied() else {
             return Ok(None);
         };
@@ -166,7 +166,7 @@ impl Driver {
         &mut self,
         run: &Comparison<'_>,
         sale: &Sale,
-        payment: &Listed,
+        payment: &ListedPayment,
     ) -> Step<Option<String>> {
         let (state, period) = (sale.state(), &run.period);
         let is_same_amount = net_amount(sale).as_ref() == Some(&payment.amount);
@@ -200,7 +200,7 @@ impl Driver {
 
     /// Records the refunded amount of a paid sale. The list is sufficient evidence, because no
     /// coins move until an operator has checked the refund.
-    async fn compare_refunds(&mut self, sale: &Sale, payment: &Listed) -> Step {
+    async fn compare_refunds(&mut self, sale: &Sale, payment: &ListedPayment) -> Step {
         let part = payment.partial_reversal.as_ref();
         let total_minor = match is_live(payment) {
             true => part.and_then(|it| it.minor(fiat_decimals(&sale.currency))),
@@ -211,7 +211,7 @@ impl Driver {
         };
         tracing::warn!(sale_id = sale.id, "a payment has come back");
         if !self.is_finalized()? {
-            self.tenure.unrecorded_refunds.insert(sale.id);
+            self.leader_state.unrecorded_refunds.insert(sale.id);
             return Ok(());
         }
         let note = NoteSale {
@@ -223,14 +223,14 @@ impl Driver {
     }
 
     /// Records the listed fee, and pauses the gateway if the provider had reported a different fee.
-    async fn compare_fee(&self, sale: &Sale, payment: &Listed) -> Step {
+    async fn compare_fee(&self, sale: &Sale, payment: &ListedPayment) -> Step {
         let listed_minor = fee_minor(payment.fee.as_ref(), &sale.currency);
         if listed_minor == 0 || listed_minor == sale.provider_fee_minor {
             return Ok(());
         }
         if sale.provider_fee_minor > 0 {
             let [listed, recorded] =
-                [listed_minor, sale.provider_fee_minor].map(|it| fiat_text(it, &sale.currency));
+                [listed_minor, sale.provider_fee_minor].map(|it| format_fiat(it, &sale.currency));
             let reason = format!("the provider's fee is {listed} instead of {recorded}");
             tracing::warn!(sale_id = sale.id, listed, recorded, "the provider's fee differs");
             self.pause_for(sale, &reason).await?;
@@ -244,7 +244,7 @@ impl Driver {
     }
 
     /// Updates a sent sale. The list is used only if the lookup finds no record of the payment.
-    async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Step {
+    async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &ListedPayment) -> Step {
         if payment.status == Status::Pending {
             return Ok(());
         }
@@ -257,17 +257,17 @@ impl Driver {
                 status: payment.status,
                 fee: payment.fee.clone(),
                 cause: String::new(),
-                attribution: Attribution::Nobody,
+                attribution: Attribution::Unknown,
             },
             // Polling will try again.
             Err(_) => return Ok(()),
         };
-        self.conclude(sale, &record).await
+        self.apply_record(sale, &record).await
     }
 
     /// Records a payment that is missing from a restored ledger, and returns whether that
     /// succeeded.
-    async fn record(&self, payment: &Listed, known: Option<&Sale>) -> Step<bool> {
+    async fn record(&self, payment: &ListedPayment, known: Option<&Sale>) -> Step<bool> {
         let miner = match known {
             Some(sale) => Some(sale.miner.clone()),
             None => self.view(|view| view.miner_of_key(&payment.key))?,
@@ -285,7 +285,7 @@ impl Driver {
             Status::Returned => SaleState::Returned,
         };
         let record = RecordSale {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             key: payment.key.clone(),
             miner,
             currency: currency.clone(),
@@ -303,7 +303,7 @@ impl Driver {
 /// Describes the sales that were recorded as paid in the period but are not listed by the provider.
 fn unlisted(
     sales: &[Sale],
-    listed: &BTreeMap<&str, Vec<&Listed>>,
+    listed: &BTreeMap<&str, Vec<&ListedPayment>>,
     from_ms: u64,
     period: &Range<u64>,
 ) -> Vec<String> {
@@ -317,7 +317,7 @@ fn unlisted(
 
 /// Returns the payment's ID if the sale has none, as after an operator resolved it without one.
 /// Otherwise returns an empty string, which keeps the sale's ID.
-fn missing_id(sale: &Sale, payment: &Listed) -> String {
+fn missing_id(sale: &Sale, payment: &ListedPayment) -> String {
     match sale.provider_id.is_empty() {
         true => payment.reference.clone(),
         false => String::new(),
@@ -325,11 +325,11 @@ fn missing_id(sale: &Sale, payment: &Listed) -> String {
 }
 
 /// Returns whether the recipient has the money or may still receive it.
-pub(super) fn is_live(payment: &Listed) -> bool {
+pub(super) fn is_live(payment: &ListedPayment) -> bool {
     !matches!(payment.status, Status::Returned | Status::Reversed)
 }
 
-fn difference(sale: &Sale, payment: &Listed) -> String {
+fn difference(sale: &Sale, payment: &ListedPayment) -> String {
     let theirs = match payment.status {
         Status::Pending | Status::Unclaimed => "pending",
         Status::Paid => "paid",

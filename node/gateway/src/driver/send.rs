@@ -27,7 +27,7 @@ const UNCLAIMED_MS_MAX: u64 = DAY_MS;
 impl Driver {
     pub(super) async fn advance(&mut self, sale: &Sale) -> Step {
         let now_ms = self.now_ms();
-        let next_call_ms = self.tenure.next_call_ms.get(&sale.id).copied();
+        let next_call_ms = self.leader_state.next_call_ms.get(&sale.id).copied();
         if next_call_ms.is_some_and(|next_ms| now_ms < next_ms) {
             return Ok(());
         }
@@ -38,8 +38,8 @@ impl Driver {
             SaleStep::Poll | SaleStep::GiveUp => MINUTE_MS,
             SaleStep::Attempt(_) | SaleStep::Cancel(_) => RETRY_FIRST_MS,
         };
-        self.tenure.next_call_ms.insert(sale.id, now_ms + wait_ms);
-        match (step, self.parts.provider.clone()) {
+        self.leader_state.next_call_ms.insert(sale.id, now_ms + wait_ms);
+        match (step, self.deps.provider.clone()) {
             (SaleStep::Cancel(reason), _) => {
                 self.note(self.result(sale, SaleResult::Cancelled, reason)).await
             }
@@ -58,11 +58,11 @@ impl Driver {
 
     /// Builds the payment for a sale. Returns `None` if this node cannot decrypt the destination.
     pub(super) fn payment(&self, sale: &Sale) -> Option<Payment> {
-        let (keys, user) = (self.parts.keys.as_ref()?, sale.user_id.to_be_bytes());
+        let (keys, user) = (self.deps.keys.as_ref()?, sale.user_id.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &sale.sealed_destination);
         let branded = self.view(|view| view.branding_name()).ok().flatten();
         Some(Payment {
-            sender: branded.unwrap_or_else(|| self.parts.pool_name.clone()),
+            sender: branded.unwrap_or_else(|| self.deps.pool_name.clone()),
             key: sale.key.clone(),
             destination: String::from_utf8(plain.ok()?).ok()?,
             amount: net_amount(sale)?,
@@ -87,10 +87,10 @@ impl Driver {
             return Ok(());
         }
         let response = provider.pay(&payment).await;
-        self.parts.metrics.count_attempt(self.parts.id, response.as_ref().err());
+        self.deps.metrics.count_attempt(self.deps.id, response.as_ref().err());
         match response {
-            Ok(reference) => self.accepted(&*provider, sale, &reference).await,
-            Err(error) => self.failed(sale, attempt, error).await,
+            Ok(reference) => self.on_accepted(&*provider, sale, &reference).await,
+            Err(error) => self.on_failed(sale, attempt, error).await,
         }
     }
 
@@ -99,39 +99,41 @@ impl Driver {
     async fn adopt(&self, provider: &dyn Provider, sale: &Sale) -> Step<bool> {
         match provider.find(&sale.key).await {
             Ok(None) => return Ok(false),
-            Ok(Some(reference)) => self.accepted(provider, sale, &reference).await?,
-            Err(error @ ProviderError::KeyUsed) => self.failed(sale, sale.attempts, error).await?,
+            Ok(Some(reference)) => self.on_accepted(provider, sale, &reference).await?,
+            Err(error @ ProviderError::KeyUsed) => {
+                self.on_failed(sale, sale.attempts, error).await?
+            }
             // A rejected search implies nothing about the payment.
             Err(error) => return Err(error.into()),
         }
         Ok(true)
     }
 
-    async fn accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
+    async fn on_accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
         let sent = NoteSale {
             provider_id: reference.to_owned(),
             ..self.result(sale, SaleResult::Sent, "")
         };
         self.note(sent).await?;
         match provider.look_up(reference).await? {
-            Some(record) => self.conclude(sale, &record).await,
+            Some(record) => self.apply_record(sale, &record).await,
             None => Ok(()),
         }
     }
 
-    async fn failed(&self, sale: &Sale, attempt: u32, error: ProviderError) -> Step {
+    async fn on_failed(&self, sale: &Sale, attempt: u32, error: ProviderError) -> Step {
         let reason = error.to_string();
         let is_only_attempt = attempt == sale.attempts_without_effect + 1;
         let (result, is_destination_at_fault) = match error {
             ProviderError::Unavailable(_) | ProviderError::Unknown(_) => {
                 let had_no_effect = matches!(error, ProviderError::Unavailable(_));
-                self.retrying(sale, &reason, had_no_effect.then_some(attempt)).await?;
+                self.record_retry(sale, &reason, had_no_effect.then_some(attempt)).await?;
                 return Err(error.into());
             }
             // A retry can still find an earlier attempt's payment once access is restored.
             ProviderError::Denied(_) if !is_only_attempt => {
                 self.pause_for(sale, &reason).await?;
-                return self.retrying(sale, &reason, Some(attempt)).await;
+                return self.record_retry(sale, &reason, Some(attempt)).await;
             }
             // The ledger returns the coins only if no other attempt could have had an effect.
             ProviderError::Rejected(_) => (SaleResult::Declined, true),
@@ -149,7 +151,7 @@ impl Driver {
 
     /// Records the reason for a failed attempt, and the attempt's number if it certainly created no
     /// payment.
-    async fn retrying(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
+    async fn record_retry(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
         if !self.is_finalized()? {
             return Ok(());
         }
@@ -166,27 +168,27 @@ impl Driver {
             return Ok(());
         };
         let is_overdue = self.now_ms() >= sale.changed_at_ms + UNCLAIMED_MS_MAX;
-        if record.status != Status::Unclaimed || !is_overdue || !self.is_of(sale, &record) {
-            return self.conclude(sale, &record).await;
+        if record.status != Status::Unclaimed || !is_overdue || !self.matches_sale(sale, &record) {
+            return self.apply_record(sale, &record).await;
         }
         // The recipient may claim the payment concurrently, so only the record is authoritative.
         let cancelled = provider.cancel(reference).await;
         if let Some(record) = provider.look_up(reference).await? {
-            self.conclude(sale, &record).await?;
+            self.apply_record(sale, &record).await?;
         }
         Ok(cancelled?)
     }
 
     /// Updates an open sale from the provider's record of its accepted payment.
-    pub(super) async fn conclude(&self, sale: &Sale, record: &Record) -> Step {
+    pub(super) async fn apply_record(&self, sale: &Sale, record: &Record) -> Step {
         let is_finalized = self.is_finalized()?;
         let (result, reason, needs_operator) = match (record.status, record.attribution) {
-            _ if !self.is_of(sale, record) => {
+            _ if !self.matches_sale(sale, record) => {
                 let reason = "the provider has a different payment under this key";
                 (SaleResult::Unknown, reason.to_owned(), true)
             }
             (Status::Pending | Status::Unclaimed, _) => {
-                let reason = explained("the provider has not completed the payment", record);
+                let reason = with_cause("the provider has not completed the payment", record);
                 if !is_finalized || record.cause.is_empty() || reason == sale.reason {
                     return Ok(());
                 }
@@ -197,11 +199,11 @@ impl Driver {
             // reconciliation to report.
             (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),
             (Status::Returned, Attribution::Pool) => {
-                let reason = explained("the pool's account cannot make the payment", record);
+                let reason = with_cause("the pool's account cannot make the payment", record);
                 (SaleResult::Failed, reason, true)
             }
             (Status::Returned, _) => {
-                let reason = explained("the payment failed or was not claimed", record);
+                let reason = with_cause("the payment failed or was not claimed", record);
                 (SaleResult::Failed, reason, false)
             }
         };
@@ -221,7 +223,7 @@ impl Driver {
 
     /// Returns whether the record matches the sale in all fields known to both. A closed sale has
     /// no destination.
-    pub(super) fn is_of(&self, sale: &Sale, record: &Record) -> bool {
+    pub(super) fn matches_sale(&self, sale: &Sale, record: &Record) -> bool {
         let Some(theirs) = &record.payment else {
             return true;
         };
@@ -254,7 +256,7 @@ impl Driver {
     }
 }
 
-fn explained(reason: &str, record: &Record) -> String {
+fn with_cause(reason: &str, record: &Record) -> String {
     match record.cause.as_str() {
         "" => reason.to_owned(),
         cause => format!("{reason} ({cause})"),

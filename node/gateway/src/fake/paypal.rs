@@ -41,10 +41,10 @@ pub(super) fn handle(
         ("POST", _) if !is_permitted => Some(error(403, "REQUIRED_SCOPE_MISSING")),
         ("POST", ["v1", "payments", "payouts"]) => Some(create(state, &request.fields, fault)),
         ("GET", ["v1", "payments", "payouts", id]) => {
-            state.position("BATCH", id).map(|at| batch(state, at))
+            state.position("BATCH", id).map(|position| batch(state, position))
         }
         ("POST", ["v1", "payments", "payouts-item", id, "cancel"]) => {
-            state.position("ITEM", id).map(|at| cancel(state, at))
+            state.position("ITEM", id).map(|position| cancel(state, position))
         }
         ("GET", ["v1", "reporting", "transactions"]) => Some(history(state, request)),
         _ => None,
@@ -74,7 +74,7 @@ fn create(state: &mut State, request: &Value, fault: Option<Fault>) -> FakeRespo
         (Some(Fault::Forbidden), _) => return error(403, "NOT_AUTHORIZED"),
         (Some(Fault::ErrorBefore), _) => return error(500, "INTERNAL_ERROR"),
         (Some(Fault::InsufficientFunds), _) => return error(422, "INSUFFICIENT_FUNDS"),
-        (Some(Fault::Named(status, name)), _) => return error(status, name),
+        (Some(Fault::NamedError(status, name)), _) => return error(status, name),
         (Some(Fault::InvalidField(field)), _) => {
             let (status, mut body) = error(400, "VALIDATION_ERROR");
             body["details"] = json!([{"field": field, "location": "body", "issue": "invalid"}]);
@@ -86,10 +86,10 @@ fn create(state: &mut State, request: &Value, fault: Option<Fault>) -> FakeRespo
     let earlier = state.payments.iter().position(|earlier| {
         earlier.key == payment.key && state.now_ms < earlier.created_ms + KEY_LIFETIME_MS
     });
-    if let Some(at) = earlier {
+    if let Some(position) = earlier {
         let mut detail = json!({"field": "SENDER_BATCH_ID", "location": "body", "issue": "used"});
         if fault != Some(Fault::NoLink) {
-            let href = format!("{}/v1/payments/payouts/BATCH{at}", state.url);
+            let href = format!("{}/v1/payments/payouts/BATCH{position}", state.url);
             detail["link"] = json!([{"href": href, "rel": "self", "method": "GET"}]);
         }
         let (status, mut body) = error(400, "USER_BUSINESS_ERROR");
@@ -115,11 +115,11 @@ fn parse(request: &Value, now_ms: u64) -> Option<FakePayment> {
     let receiver = item["receiver"].as_str()?;
     let currency = item["amount"]["currency"].as_str()?;
     let value = item["amount"]["value"].as_str()?;
-    let places = value.split_once('.').map_or(0, |(_, places)| places.len());
+    let decimals = value.split_once('.').map_or(0, |(_, decimals)| decimals.len());
     let is_valid = receiver.contains('@')
         && item["sender_item_id"] == key
         && value.replacen('.', "", 1).parse::<u64>().is_ok_and(|digits| digits > 0)
-        && places <= if has_cents(currency) { 2 } else { 0 };
+        && decimals <= if has_cents(currency) { 2 } else { 0 };
     is_valid.then(|| FakePayment {
         key: key.to_owned(),
         destination: receiver.to_owned(),
@@ -144,24 +144,24 @@ fn fee(payment: &FakePayment) -> &'static str {
     }
 }
 
-fn header(state: &State, at: usize, status: &str) -> Value {
+fn header(state: &State, position: usize, status: &str) -> Value {
     json!({
-        "payout_batch_id": format!("BATCH{at}"),
+        "payout_batch_id": format!("BATCH{position}"),
         "batch_status": status,
-        "sender_batch_header": {"sender_batch_id": state.payments[at].key},
+        "sender_batch_header": {"sender_batch_id": state.payments[position].key},
     })
 }
 
-fn batch(state: &State, at: usize) -> FakeResponse {
-    let (status, items) = match state.payments[at].status {
-        Status::Pending if !state.items.contains_key(&at) => ("PENDING", Vec::new()),
-        _ => ("SUCCESS", vec![item(state, at)]),
+fn batch(state: &State, position: usize) -> FakeResponse {
+    let (status, items) = match state.payments[position].status {
+        Status::Pending if !state.items.contains_key(&position) => ("PENDING", Vec::new()),
+        _ => ("SUCCESS", vec![item(state, position)]),
     };
-    (200, json!({"batch_header": header(state, at, status), "items": items}))
+    (200, json!({"batch_header": header(state, position, status), "items": items}))
 }
 
-fn item(state: &State, at: usize) -> Value {
-    let payment = &state.payments[at];
+fn item(state: &State, position: usize) -> Value {
+    let payment = &state.payments[position];
     let status = match payment.status {
         Status::Pending => "PENDING",
         Status::Unclaimed => "UNCLAIMED",
@@ -169,11 +169,11 @@ fn item(state: &State, at: usize) -> Value {
         Status::Returned => "RETURNED",
         Status::Reversed => "REVERSED",
     };
-    let (status, error_name) = state.items.get(&at).copied().unwrap_or((status, ""));
+    let (status, error_name) = state.items.get(&position).copied().unwrap_or((status, ""));
     let mut item = json!({
-        "payout_item_id": format!("ITEM{at}"),
-        "payout_batch_id": format!("BATCH{at}"),
-        "transaction_id": format!("TRANSACTION{at}"),
+        "payout_item_id": format!("ITEM{position}"),
+        "payout_batch_id": format!("BATCH{position}"),
+        "transaction_id": format!("TRANSACTION{position}"),
         "transaction_status": status,
         "payout_item_fee": {"currency": payment.currency, "value": fee(payment)},
         "payout_item": {
@@ -189,12 +189,12 @@ fn item(state: &State, at: usize) -> Value {
     item
 }
 
-fn cancel(state: &mut State, at: usize) -> FakeResponse {
-    if state.payments[at].status != Status::Unclaimed {
+fn cancel(state: &mut State, position: usize) -> FakeResponse {
+    if state.payments[position].status != Status::Unclaimed {
         return error(400, "ITEM_INCORRECT_STATUS");
     }
-    state.payments[at].status = Status::Returned;
-    (200, item(state, at))
+    state.payments[position].status = Status::Returned;
+    (200, item(state, position))
 }
 
 fn history(state: &State, request: &FakeRequest) -> FakeResponse {
@@ -210,12 +210,12 @@ fn history(state: &State, request: &FakeRequest) -> FakeResponse {
     let is_within = |time_ms: u64| seconds.contains(&(time_ms / 1_000));
     let rows: Vec<Value> = match request.field("transaction_type") {
         "T0001" => (0..state.payments.len())
-            .filter(|at| is_within(state.payments[*at].created_ms))
-            .map(|at| row(state, at))
+            .filter(|position| is_within(state.payments[*position].created_ms))
+            .map(|position| row(state, position))
             .collect(),
         event => (0..state.reversals.len())
-            .filter(|at| is_within(state.reversals[*at].2))
-            .map(|at| reversal_row(state, at))
+            .filter(|position| is_within(state.reversals[*position].2))
+            .map(|position| reversal_row(state, position))
             .filter(|row| row["transaction_info"]["transaction_event_code"] == event)
             .collect(),
     };
@@ -233,17 +233,17 @@ fn history(state: &State, request: &FakeRequest) -> FakeResponse {
     (200, body)
 }
 
-fn row(state: &State, at: usize) -> Value {
-    let payment = &state.payments[at];
+fn row(state: &State, position: usize) -> Value {
+    let payment = &state.payments[position];
     let charged = state.listed_fee.as_deref().unwrap_or(fee(payment));
     let status = match payment.status {
         Status::Pending | Status::Unclaimed => "P",
         Status::Paid => "S",
-        Status::Returned if state.items.get(&at).is_some_and(|it| it.0 == "FAILED") => "D",
+        Status::Returned if state.items.get(&position).is_some_and(|it| it.0 == "FAILED") => "D",
         Status::Returned | Status::Reversed => "V",
     };
     let mut info = json!({
-        "transaction_id": format!("TRANSACTION{at}"),
+        "transaction_id": format!("TRANSACTION{position}"),
         "transaction_event_code": "T0001",
         "transaction_status": status,
         "transaction_initiation_date": date(payment.created_ms).replace('Z', "+0000"),
@@ -261,14 +261,14 @@ fn row(state: &State, at: usize) -> Value {
 
 /// Builds a reversal's history row. Rows alternate between refunds and reversals, which differ only
 /// in their event code.
-fn reversal_row(state: &State, at: usize) -> Value {
-    let (position, amount_minor, time_ms) = state.reversals[at];
+fn reversal_row(state: &State, index: usize) -> Value {
+    let (position, amount_minor, time_ms) = state.reversals[index];
     let currency = &state.payments[position].currency;
     let decimals = if has_cents(currency) { 2 } else { 0 };
     let amount = Money::from_minor(currency, amount_minor, decimals);
-    let event = if at.is_multiple_of(2) { "T1115" } else { "T1114" };
+    let event = if index.is_multiple_of(2) { "T1115" } else { "T1114" };
     let info = json!({
-        "transaction_id": format!("REVERSAL{at}"),
+        "transaction_id": format!("REVERSAL{index}"),
         "paypal_reference_id": format!("TRANSACTION{position}"),
         "transaction_event_code": event,
         "transaction_status": "S",

@@ -69,7 +69,7 @@ pub(super) fn handle(
         ("POST", ["v1", "transfers"]) => Some(create(state, request, fault)),
         ("GET", ["v1", "transfers"]) => Some(list(state, request)),
         ("GET", ["v1", "transfers", id]) => {
-            state.position("tr_", id).map(|at| (200, transfer(state, at)))
+            state.position("tr_", id).map(|position| (200, transfer(state, position)))
         }
         ("POST", ["v1", "accounts"]) => Some(create_account(state, request)),
         ("GET", ["v1", "account"]) => Some(account(state, "acct_platform", true)),
@@ -133,11 +133,11 @@ fn execute(state: &mut State, request: &FakeRequest, fault: Option<Fault>) -> Fa
     }
 }
 
-fn transfer(state: &State, at: usize) -> Value {
-    let payment = &state.payments[at];
+fn transfer(state: &State, position: usize) -> Value {
+    let payment = &state.payments[position];
     let amount: u64 = payment.amount.parse().unwrap_or_default();
     let is_reversed = payment.status != Status::Paid;
-    let parts = state.reversals.iter().rev().filter(|part| part.0 == at);
+    let parts = state.reversals.iter().rev().filter(|part| part.0 == position);
     let parts: Vec<(u64, u64)> = match is_reversed {
         true => vec![(amount, payment.created_ms)],
         false => parts.map(|part| (part.1, part.2)).collect(),
@@ -149,7 +149,7 @@ fn transfer(state: &State, at: usize) -> Value {
         .map(|&(minor, at_ms)| json!({"amount": minor, "created": at_ms / 1_000}))
         .collect();
     json!({
-        "id": format!("tr_{at}"),
+        "id": format!("tr_{position}"),
         "object": "transfer",
         "amount": amount,
         "amount_reversed": amount_reversed,
@@ -168,12 +168,13 @@ fn list(state: &State, request: &FakeRequest) -> FakeResponse {
     let from = request.number("created[gte]").unwrap_or(0);
     let seconds = from..=request.number("created[lte]").unwrap_or(u64::MAX);
     let end = state.position("tr_", request.field("starting_after"));
-    let mut found = (0..end.unwrap_or(state.payments.len())).rev().filter(|at| {
-        let payment = &state.payments[*at];
+    let mut found = (0..end.unwrap_or(state.payments.len())).rev().filter(|position| {
+        let payment = &state.payments[*position];
         seconds.contains(&(payment.created_ms / 1_000)) && group.is_none_or(|it| it == payment.key)
     });
     let limit = request.number("limit").unwrap_or(10).clamp(1, 100) as usize;
-    let data: Vec<Value> = found.by_ref().take(limit).map(|at| transfer(state, at)).collect();
+    let data: Vec<Value> =
+        found.by_ref().take(limit).map(|position| transfer(state, position)).collect();
     let has_more = found.next().is_some();
     (200, json!({"object": "list", "data": data, "has_more": has_more}))
 }

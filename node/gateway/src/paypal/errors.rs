@@ -94,6 +94,6 @@ pub(super) fn attribution(name: &str) -> Attribution {
         | "UNVERIFIED_RECIPIENT_NOT_SUPPORTED" => Attribution::Destination,
         _ if name.starts_with("SENDER_") => Attribution::Pool,
         _ if name.starts_with("RECEIVER_") => Attribution::Destination,
-        _ => Attribution::Nobody,
+        _ => Attribution::Unknown,
     }
 }

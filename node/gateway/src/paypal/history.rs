@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::errors::success;
 use super::{PayPal, TRANSACTION_PREFIX};
-use crate::provider::{Listed, Listing, ProviderError, Status};
+use crate::provider::{ListedPayment, Listing, ProviderError, Status};
 use crate::transport::{PAGES_MAX, Response, form, identifier, malformed, too_many_pages};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
 
@@ -32,7 +32,7 @@ const PAGE_SIZE: &str = "100";
 struct Rows {
     /// Deduplicated by transaction ID, because adjacent queries overlap by a second and a
     /// transaction can have several rows.
-    payouts: BTreeMap<String, Listed>,
+    payouts: BTreeMap<String, ListedPayment>,
     /// Transaction IDs of the reversals that have already been counted.
     reversals: BTreeSet<String>,
 }
@@ -131,13 +131,13 @@ impl Rows {
         if !key.is_empty() && !key.starts_with(key_prefix) {
             return Ok(());
         }
-        let (is_debit, amount) = signed(&info["transaction_amount"]).ok_or_else(malformed)?;
+        let (is_debit, amount) = parse_signed(&info["transaction_amount"]).ok_or_else(malformed)?;
         if !is_debit {
             return Ok(());
         }
         let id = identifier(&info["transaction_id"])?;
-        let fee = signed(&info["fee_amount"]).filter(|(is_debit, _)| *is_debit);
-        let listed = Listed {
+        let fee = parse_signed(&info["fee_amount"]).filter(|(is_debit, _)| *is_debit);
+        let listed = ListedPayment {
             key: match key {
                 "" => String::new(),
                 _ => identifier(&info["custom_field"])?,
@@ -168,7 +168,8 @@ impl Rows {
         let Some(payout) = original.and_then(|id| self.payouts.get_mut(id)) else {
             return Ok(());
         };
-        let (is_debit, mut amount) = signed(&info["transaction_amount"]).ok_or_else(malformed)?;
+        let (is_debit, mut amount) =
+            parse_signed(&info["transaction_amount"]).ok_or_else(malformed)?;
         let counts = !is_debit
             && info["transaction_status"] == "S"
             && amount.currency == payout.amount.currency
@@ -187,7 +188,7 @@ impl Rows {
 }
 
 /// Parses an amount into whether it is negative and its magnitude.
-fn signed(amount: &Value) -> Option<(bool, Money)> {
+fn parse_signed(amount: &Value) -> Option<(bool, Money)> {
     let value = amount["value"].as_str()?;
     let magnitude = value.strip_prefix('-');
     let currency = amount["currency_code"].as_str()?;

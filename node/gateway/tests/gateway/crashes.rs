@@ -4,7 +4,7 @@ use raftpool_gateway::fake::Fault;
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::scene::{DAY_MS, HOUR_MS, MINUTE_MS, Scene};
+use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
 
 /// One before and one after each of the reservation, the attempt and two further commands.
 const CRASH_POINTS: u32 = 8;
@@ -24,33 +24,33 @@ const FAULTS: [Fault; 11] = [
 
 async fn run(provider: Provider, faults: &[Fault], crash_point: Option<u32>) {
     println!("{provider:?} {faults:?}, crash at {crash_point:?}");
-    let mut scene = Scene::start(provider).await;
-    faults.iter().for_each(|fault| scene.fake.fail_next(*fault));
-    *scene.crash_point.lock() = crash_point;
+    let mut fixture = GatewayFixture::start(provider).await;
+    faults.iter().for_each(|fault| fixture.fake.fail_next(*fault));
+    *fixture.crash_point.lock() = crash_point;
     for _ in 0..3 {
-        scene.after(MINUTE_MS).await;
-        scene.assert_safe();
+        fixture.step_after(MINUTE_MS).await;
+        fixture.assert_safe();
     }
-    *scene.crash_point.lock() = None;
-    scene.fake.release();
+    *fixture.crash_point.lock() = None;
+    fixture.fake.release();
     // Simulate an operator who checks the pool once a day.
     for _ in 0..6 {
-        if scene.gateway().is_paused {
-            scene.resume();
+        if fixture.gateway().is_paused {
+            fixture.resume();
         }
-        scene.after(MINUTE_MS).await;
-        scene.fake.release();
-        scene.resolve_unknown_sales();
-        scene.assert_safe();
-        if scene.states().contains(&SaleState::Paid) {
+        fixture.step_after(MINUTE_MS).await;
+        fixture.fake.release();
+        fixture.resolve_unknown_sales();
+        fixture.assert_safe();
+        if fixture.states().contains(&SaleState::Paid) {
             break;
         }
-        scene.after(DAY_MS).await;
-        scene.assert_safe();
+        fixture.step_after(DAY_MS).await;
+        fixture.assert_safe();
     }
-    scene.after(DAY_MS + 4 * HOUR_MS).await;
-    scene.assert_paid_once();
-    assert_eq!(scene.alarms, []);
+    fixture.step_after(DAY_MS + 4 * HOUR_MS).await;
+    fixture.assert_paid_once();
+    assert_eq!(fixture.alarms, []);
 }
 
 async fn every_crash_with_every_response(provider: Provider) {
@@ -63,17 +63,17 @@ async fn every_crash_with_every_response(provider: Provider) {
 }
 
 #[tokio::test]
-async fn paypal_pays_once_wherever_the_leader_dies() {
+async fn paypal_pays_once_at_every_crash_point() {
     every_crash_with_every_response(Provider::Paypal).await;
 }
 
 #[tokio::test]
-async fn stripe_pays_once_wherever_the_leader_dies() {
+async fn stripe_pays_once_at_every_crash_point() {
     every_crash_with_every_response(Provider::Stripe).await;
 }
 
 #[tokio::test]
-async fn no_response_to_a_retry_returns_coins_that_the_first_attempt_paid_for() {
+async fn failed_retry_never_returns_coins_paid_by_first_attempt() {
     for provider in PROVIDERS {
         for fault in FAULTS {
             run(provider, &[Fault::Hold, fault], None).await;
@@ -82,45 +82,45 @@ async fn no_response_to_a_retry_returns_coins_that_the_first_attempt_paid_for() 
         }
     }
     // PayPal only, because with Stripe the driver finds the transfer before it retries.
-    let of_paypal = [Fault::NoLink, Fault::Named(400, "NON_HOLDING_CURRENCY")];
-    for fault in FAULTS.into_iter().chain(of_paypal) {
+    let paypal_faults = [Fault::NoLink, Fault::NamedError(400, "NON_HOLDING_CURRENCY")];
+    for fault in FAULTS.into_iter().chain(paypal_faults) {
         run(Provider::Paypal, &[Fault::DropAfter, fault], None).await;
     }
 }
 
 #[tokio::test]
-async fn a_deposed_leader_whose_request_arrives_late_changes_nothing() {
+async fn late_request_from_deposed_leader_changes_nothing() {
     for provider in PROVIDERS {
-        let mut scene = Scene::start(provider).await;
-        scene.fake.fail_next(Fault::Hold);
-        let idle = raftpool_gateway::Driver::new(scene.parts.clone());
-        let mut deposed = std::mem::replace(&mut scene.driver, idle);
+        let mut fixture = GatewayFixture::start(provider).await;
+        fixture.fake.fail_next(Fault::Hold);
+        let idle = raftpool_gateway::Driver::new(fixture.deps.clone());
+        let mut deposed = std::mem::replace(&mut fixture.driver, idle);
         let sending = tokio::spawn(async move {
             deposed.step().await;
             deposed
         });
-        scene.fake.until_hanging().await;
-        scene.elect();
-        scene.after(MINUTE_MS).await;
-        assert_eq!(scene.states(), [SaleState::Paid]);
-        scene.fake.release();
+        fixture.fake.until_hanging().await;
+        fixture.elect();
+        fixture.step_after(MINUTE_MS).await;
+        assert_eq!(fixture.states(), [SaleState::Paid]);
+        fixture.fake.release();
         let mut deposed = sending.await.unwrap();
-        scene.clock.advance(DAY_MS);
+        fixture.clock.advance(DAY_MS);
         deposed.step().await;
-        scene.assert_paid_once();
-        assert!(!scene.gateway().is_paused);
+        fixture.assert_paid_once();
+        assert!(!fixture.gateway().is_paused);
     }
 }
 
 #[tokio::test]
 async fn a_deposed_leader_starts_no_attempt() {
     for provider in PROVIDERS {
-        let mut scene = Scene::start(provider).await;
-        scene.fake.fail_next(Fault::DropBefore);
-        scene.after(0).await;
-        let mut deposed = scene.elect();
-        scene.clock.advance(MINUTE_MS);
+        let mut fixture = GatewayFixture::start(provider).await;
+        fixture.fake.fail_next(Fault::DropBefore);
+        fixture.step_after(0).await;
+        let mut deposed = fixture.elect();
+        fixture.clock.advance(MINUTE_MS);
         deposed.step().await;
-        assert_eq!((scene.fake.payments().len(), scene.sales()[0].attempts), (0, 1));
+        assert_eq!((fixture.fake.payments().len(), fixture.sales()[0].attempts), (0, 1));
     }
 }

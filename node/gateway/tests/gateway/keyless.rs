@@ -5,40 +5,40 @@ use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, RecordSale, ResolveSale, SaleState};
 
+use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINER, MINUTE_MS};
 use crate::reconciliation::{copy_with_key, differences};
-use crate::scene::{DAY_MS, HOUR_MS, MINER, MINUTE_MS, Scene};
 
-async fn start() -> Scene {
-    let scene = Scene::start(Provider::Paypal).await;
-    scene.fake.omit_keys();
-    scene
+async fn start() -> GatewayFixture {
+    let fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.fake.omit_keys();
+    fixture
 }
 
 #[track_caller]
-fn assert_only_difference(scene: &Scene, part: &str) {
-    let found = differences(scene);
+fn assert_only_difference(fixture: &GatewayFixture, part: &str) {
+    let found = differences(fixture);
     assert!(found.len() == 1 && found[0].contains(part), "{found:?}");
 }
 
 #[tokio::test]
 async fn a_sale_is_matched_by_its_transaction_and_its_reversal_is_found() {
-    let mut scene = start().await;
-    scene.after(0).await;
-    scene.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
-    let lookups = |scene: &Scene| {
-        let exchanges = scene.fake.exchanges();
+    let mut fixture = start().await;
+    fixture.step_after(0).await;
+    fixture.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
+    let lookups = |fixture: &GatewayFixture| {
+        let exchanges = fixture.fake.exchanges();
         exchanges.iter().filter(|it| it.0.path.ends_with("BATCH0")).count()
     };
-    let before = lookups(&scene);
+    let before = lookups(&fixture);
     for _ in 0..2 {
-        scene.after(DAY_MS).await;
-        assert_eq!(scene.alarms, []);
-        assert_eq!(scene.gateway().reconciliation.unwrap().payments, 1);
+        fixture.step_after(DAY_MS).await;
+        assert_eq!(fixture.alarms, []);
+        assert_eq!(fixture.gateway().reconciliation.unwrap().payments, 1);
     }
-    assert_eq!(lookups(&scene), before + 1);
-    scene.fake.edit_payments(|all| all[0].status = Status::Reversed);
-    scene.after(DAY_MS).await;
-    assert_eq!(scene.sales()[0].refunds.len(), 1);
+    assert_eq!(lookups(&fixture), before + 1);
+    fixture.fake.edit_payments(|all| all[0].status = Status::Reversed);
+    fixture.step_after(DAY_MS).await;
+    assert_eq!(fixture.sales()[0].refunds.len(), 1);
 }
 
 #[tokio::test]
@@ -49,45 +49,45 @@ async fn a_wrong_decision_about_an_unknown_sale_is_reported() {
         (SaleState::Paid, "MISTYPED", Some("does not list")),
         (SaleState::Returned, "", Some("may be transaction TRANSACTION0")),
     ] {
-        let mut scene = start().await;
-        scene.fake.fail_next(Fault::DropAfter);
-        scene.fake.fail_next(Fault::Invalid);
+        let mut fixture = start().await;
+        fixture.fake.fail_next(Fault::DropAfter);
+        fixture.fake.fail_next(Fault::Invalid);
         for wait_ms in [0, MINUTE_MS] {
-            scene.after(wait_ms).await;
+            fixture.step_after(wait_ms).await;
         }
-        scene.apply(Body::ResolveSale(ResolveSale {
+        fixture.apply(Body::ResolveSale(ResolveSale {
             sale_id: 1,
             from: SaleState::Unknown.into(),
             to: to.into(),
             provider_id: provider_id.into(),
             reason: "test".into(),
         }));
-        scene.after(DAY_MS).await;
+        fixture.step_after(DAY_MS).await;
         match difference {
-            Some(part) => assert_only_difference(&scene, part),
-            None => assert_eq!(scene.alarms, []),
+            Some(part) => assert_only_difference(&fixture, part),
+            None => assert_eq!(fixture.alarms, []),
         }
-        assert_eq!(scene.paid().len(), 1);
+        assert_eq!(fixture.paid().len(), 1);
     }
 }
 
 #[tokio::test]
 async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
-    let mut scene = start().await;
-    let backup = scene.cluster.state();
-    scene.after(0).await;
-    let lost = scene.sales().remove(0);
-    scene.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
-    scene.clock.advance(MINUTE_MS);
-    scene.restore(backup);
+    let mut fixture = start().await;
+    let backup = fixture.cluster.state();
+    fixture.step_after(0).await;
+    let lost = fixture.sales().remove(0);
+    fixture.fake.edit_payments(|all| copy_with_key(all, "other business".into()));
+    fixture.clock.advance(MINUTE_MS);
+    fixture.restore(backup);
     // A waiver covers only differences that have already been reported.
-    scene.waive();
+    fixture.waive();
     for _ in 0..2 {
-        scene.after(4 * HOUR_MS).await;
-        assert_eq!(differences(&scene).len(), 2);
-        assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
+        fixture.step_after(4 * HOUR_MS).await;
+        assert_eq!(differences(&fixture).len(), 2);
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
     }
-    scene.apply(Body::RecordSale(RecordSale {
+    fixture.apply(Body::RecordSale(RecordSale {
         provider: lost.provider,
         key: lost.key,
         miner: MINER.into(),
@@ -99,14 +99,14 @@ async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
         created_at_ms: lost.reserved_at_ms,
         reason: "test".into(),
     }));
-    scene.after(HOUR_MS).await;
-    assert_only_difference(&scene, "TRANSACTION1");
-    assert!(scene.gateway().must_reconcile);
-    scene.waive();
-    scene.after(HOUR_MS).await;
-    scene.resume();
-    scene.fake.edit_payments(|all| all.truncate(1));
-    scene.after(DAY_MS).await;
-    scene.assert_paid_once();
-    assert_eq!(scene.alarms, []);
+    fixture.step_after(HOUR_MS).await;
+    assert_only_difference(&fixture, "TRANSACTION1");
+    assert!(fixture.gateway().must_reconcile);
+    fixture.waive();
+    fixture.step_after(HOUR_MS).await;
+    fixture.resume();
+    fixture.fake.edit_payments(|all| all.truncate(1));
+    fixture.step_after(DAY_MS).await;
+    fixture.assert_paid_once();
+    assert_eq!(fixture.alarms, []);
 }

@@ -2,13 +2,13 @@
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
+mod api_schema;
 mod crashes;
-mod descriptions;
+mod fixture;
 mod keyless;
 mod providers;
 mod reconciliation;
 mod refunds;
 mod rejections;
 mod sales;
-mod scene;
 mod stripe;

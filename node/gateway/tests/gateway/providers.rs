@@ -6,7 +6,7 @@ use raftpool_gateway::fake::{CLIENT_ID, Fake, Fault, SECRET};
 use raftpool_gateway::{Money, PayPal, Payment, Provider, ProviderError, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
 
-use crate::scene::{DAY_MS, TestClock, connect, transport};
+use crate::fixture::{DAY_MS, TestClock, connect, transport};
 
 pub fn payment(key: &str, destination: &str) -> Payment {
     Payment {
@@ -51,14 +51,14 @@ async fn stripe_replays_an_internal_error_and_only_a_search_finds_the_transfer()
 async fn a_request_that_hangs_has_an_unknown_outcome() {
     let fake = Fake::stripe(TestClock::start()).await.unwrap();
     fake.fail_next(Fault::HangAfter);
-    let impatient = Transport { timeout: Duration::from_millis(100), ..transport(&fake) };
-    let stripe = Stripe::new(impatient, SECRET);
+    let short_timeout = Transport { timeout: Duration::from_millis(100), ..transport(&fake) };
+    let stripe = Stripe::new(short_timeout, SECRET);
     let response = stripe.pay(&payment("key", "acct_1")).await;
     assert_eq!(response, Err(ProviderError::Unknown("timed out".into())));
 }
 
 #[tokio::test]
-async fn wrong_credentials_are_denied_without_being_quoted() {
+async fn wrong_credentials_are_denied_and_not_leaked_in_error() {
     let clock = TestClock::start();
     let paypal = Fake::paypal(clock.clone()).await.unwrap();
     let stripe = Fake::stripe(clock.clone()).await.unwrap();

@@ -5,10 +5,10 @@ use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::scene::{DAY_MS, HOUR_MS, MINUTE_MS, Scene};
+use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
 
-pub fn differences(scene: &Scene) -> Vec<String> {
-    scene.gateway().reconciliation.unwrap().differences
+pub fn differences(fixture: &GatewayFixture) -> Vec<String> {
+    fixture.gateway().reconciliation.unwrap().differences
 }
 
 pub fn copy_with_key(payments: &mut Vec<FakePayment>, key: String) {
@@ -17,21 +17,21 @@ pub fn copy_with_key(payments: &mut Vec<FakePayment>, key: String) {
 }
 
 #[tokio::test]
-async fn neither_a_lagging_list_nor_other_users_of_the_account_are_differences() {
+async fn lagging_list_and_unrelated_payments_are_not_differences() {
     for provider in PROVIDERS {
-        let mut scene = Scene::start(provider).await;
-        scene.after(23 * HOUR_MS).await;
+        let mut fixture = GatewayFixture::start(provider).await;
+        fixture.step_after(23 * HOUR_MS).await;
         // More than one page of payments from another coin or from unrelated activity.
-        scene.fake.edit_payments(|payments| {
+        fixture.fake.edit_payments(|payments| {
             (0..150).for_each(|n| copy_with_key(payments, format!("rp-other-{n}")));
         });
         for wait_ms in [HOUR_MS, DAY_MS] {
-            let before_ms = scene.gateway().reconciled_at_ms;
-            scene.after(wait_ms).await;
-            assert!(scene.gateway().reconciled_at_ms > before_ms);
-            assert_eq!(scene.alarms, []);
+            let before_ms = fixture.gateway().reconciled_at_ms;
+            fixture.step_after(wait_ms).await;
+            assert!(fixture.gateway().reconciled_at_ms > before_ms);
+            assert_eq!(fixture.alarms, []);
         }
-        assert_eq!(scene.gateway().reconciliation.unwrap().payments, 1);
+        assert_eq!(fixture.gateway().reconciliation.unwrap().payments, 1);
     }
 }
 
@@ -52,123 +52,123 @@ async fn every_difference_pauses_the_gateway_until_an_operator_accepts_it() {
     ];
     for provider in PROVIDERS {
         for (edit, expected) in edits {
-            let mut scene = Scene::start(provider).await;
-            scene.after(0).await;
-            scene.fake.edit_payments(edit);
+            let mut fixture = GatewayFixture::start(provider).await;
+            fixture.step_after(0).await;
+            fixture.fake.edit_payments(edit);
             for _ in 0..2 {
-                scene.after(DAY_MS).await;
-                let found = differences(&scene);
+                fixture.step_after(DAY_MS).await;
+                let found = differences(&fixture);
                 assert!(found.len() == 1 && found[0].contains(expected), "{found:?}");
-                assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
+                assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
             }
-            scene.resume();
-            scene.after(DAY_MS).await;
-            assert_eq!((differences(&scene).len(), scene.alarms.len()), (0, 0));
+            fixture.resume();
+            fixture.step_after(DAY_MS).await;
+            assert_eq!((differences(&fixture).len(), fixture.alarms.len()), (0, 0));
         }
     }
 }
 
 #[tokio::test]
 async fn a_query_with_too_many_rows_is_split() {
-    let mut scene = Scene::start(Provider::Paypal).await;
-    scene.after(0).await;
-    scene.fake.limit_rows(3);
-    scene.fake.edit_payments(|payments| {
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.step_after(0).await;
+    fixture.fake.limit_rows(3);
+    fixture.fake.edit_payments(|payments| {
         for n in 1..=12 {
             copy_with_key(payments, format!("rp-other-{n}"));
             payments[n].created_ms -= n as u64 * HOUR_MS;
         }
     });
-    scene.after(DAY_MS).await;
-    assert_eq!(scene.alarms, []);
-    assert_eq!(scene.gateway().reconciliation.unwrap().payments, 1);
-    let mut responses = scene.fake.exchanges().into_iter().map(|it| it.1);
+    fixture.step_after(DAY_MS).await;
+    assert_eq!(fixture.alarms, []);
+    assert_eq!(fixture.gateway().reconciliation.unwrap().payments, 1);
+    let mut responses = fixture.fake.exchanges().into_iter().map(|it| it.1);
     assert!(responses.any(|(_, body)| body["name"] == "RESULTSET_TOO_LARGE"));
 
     // A query within a single second cannot be split, and its rows must not be skipped.
-    scene.fake.limit_rows(0);
-    scene.after(DAY_MS).await;
-    assert!(scene.alarms[0].detail.contains("RESULTSET_TOO_LARGE"));
+    fixture.fake.limit_rows(0);
+    fixture.step_after(DAY_MS).await;
+    assert!(fixture.alarms[0].detail.contains("RESULTSET_TOO_LARGE"));
 }
 
 #[tokio::test]
 async fn a_different_fee_is_recorded_and_pauses_the_gateway_once() {
-    let mut scene = Scene::start(Provider::Paypal).await;
-    scene.after(0).await;
-    scene.fake.set_listed_fee("0.30");
-    scene.after(DAY_MS).await;
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.step_after(0).await;
+    fixture.fake.set_listed_fee("0.30");
+    fixture.step_after(DAY_MS).await;
     let reason = "sale 1: the provider's fee is 0.30 USD instead of 0.25 USD";
-    assert_eq!(scene.gateway().reason, reason);
-    assert_eq!(scene.sales()[0].provider_fee_minor, 30);
-    scene.resume();
-    scene.after(DAY_MS).await;
-    assert_eq!(scene.alarms, []);
+    assert_eq!(fixture.gateway().reason, reason);
+    assert_eq!(fixture.sales()[0].provider_fee_minor, 30);
+    fixture.resume();
+    fixture.step_after(DAY_MS).await;
+    assert_eq!(fixture.alarms, []);
 }
 
 #[tokio::test]
-async fn a_paid_sale_that_an_operator_returned_is_reported_until_it_is_corrected() {
-    let mut scene = Scene::start(Provider::Paypal).await;
-    scene.fake.fail_next(Fault::DropAfter);
-    scene.fake.fail_next(Fault::Invalid);
+async fn wrongly_returned_sale_is_reported_until_corrected() {
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.fake.fail_next(Fault::DropAfter);
+    fixture.fake.fail_next(Fault::Invalid);
     for wait_ms in [0, MINUTE_MS, 23 * HOUR_MS] {
-        scene.after(wait_ms).await;
+        fixture.step_after(wait_ms).await;
     }
-    assert_eq!(scene.states(), [SaleState::Unknown]);
-    scene.resolve(&scene.sales()[0], SaleState::Returned);
-    scene.after(HOUR_MS).await;
-    assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
-    scene.resolve(&scene.sales()[0], SaleState::Paid);
-    scene.after(15 * MINUTE_MS).await;
-    assert!(differences(&scene).is_empty());
-    assert_eq!(scene.sales()[0].provider_fee_minor, 25);
-    scene.resume();
-    scene.after(DAY_MS).await;
-    scene.assert_paid_once();
-    assert_eq!(scene.alarms, []);
+    assert_eq!(fixture.states(), [SaleState::Unknown]);
+    fixture.resolve(&fixture.sales()[0], SaleState::Returned);
+    fixture.step_after(HOUR_MS).await;
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+    fixture.resolve(&fixture.sales()[0], SaleState::Paid);
+    fixture.step_after(15 * MINUTE_MS).await;
+    assert!(differences(&fixture).is_empty());
+    assert_eq!(fixture.sales()[0].provider_fee_minor, 25);
+    fixture.resume();
+    fixture.step_after(DAY_MS).await;
+    fixture.assert_paid_once();
+    assert_eq!(fixture.alarms, []);
 }
 
 #[tokio::test]
-async fn a_backup_from_any_step_of_a_sale_does_not_pay_it_again() {
+async fn restore_from_any_step_of_sale_does_not_pay_twice() {
     for provider in PROVIDERS {
         // Before the reservation, the attempt, the acceptance and the result.
         for crash_point in [0, 2, 4, 6] {
             for lost_ms in [MINUTE_MS, 2 * DAY_MS] {
                 println!("{provider:?}, backup at {crash_point}, {lost_ms} ms lost");
-                let mut scene = Scene::start(provider).await;
-                *scene.crash_point.lock() = Some(crash_point);
-                scene.after(0).await;
-                let backup = scene.cluster.state();
-                scene.after(MINUTE_MS).await;
-                scene.assert_paid_once();
-                scene.clock.advance(lost_ms);
-                scene.restore(backup);
-                scene.after(MINUTE_MS).await;
+                let mut fixture = GatewayFixture::start(provider).await;
+                *fixture.crash_point.lock() = Some(crash_point);
+                fixture.step_after(0).await;
+                let backup = fixture.cluster.state();
+                fixture.step_after(MINUTE_MS).await;
+                fixture.assert_paid_once();
+                fixture.clock.advance(lost_ms);
+                fixture.restore(backup);
+                fixture.step_after(MINUTE_MS).await;
                 // The list cannot be complete yet.
-                assert!(scene.gateway().holds_payouts);
-                assert!(scene.alarm_kinds().contains(&AlarmKind::Paused));
-                scene.after(4 * HOUR_MS).await;
-                assert!(!scene.gateway().holds_payouts, "{:?}", scene.gateway());
-                scene.resume();
-                scene.after(DAY_MS).await;
-                scene.assert_paid_once();
-                assert_eq!(scene.alarms, []);
+                assert!(fixture.gateway().holds_payouts);
+                assert!(fixture.alarm_kinds().contains(&AlarmKind::Paused));
+                fixture.step_after(4 * HOUR_MS).await;
+                assert!(!fixture.gateway().holds_payouts, "{:?}", fixture.gateway());
+                fixture.resume();
+                fixture.step_after(DAY_MS).await;
+                fixture.assert_paid_once();
+                assert_eq!(fixture.alarms, []);
             }
         }
     }
 }
 
 #[tokio::test]
-async fn an_unclaimed_payment_that_a_backup_lacks_holds_its_coins_until_the_list_settles_it() {
-    let mut scene = Scene::start(Provider::Paypal).await;
-    let backup = scene.cluster.state();
-    scene.fake.set_next_status(Status::Unclaimed);
-    scene.after(0).await;
-    scene.clock.advance(MINUTE_MS);
-    scene.restore(backup);
-    scene.after(4 * HOUR_MS).await;
-    assert_eq!(scene.states(), [SaleState::Sent]);
-    scene.resume();
-    scene.fake.edit_payments(|payments| payments[0].status = Status::Paid);
-    scene.after(DAY_MS).await;
-    scene.assert_paid_once();
+async fn unclaimed_payment_lost_in_restore_holds_coins_until_listed_as_paid() {
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    let backup = fixture.cluster.state();
+    fixture.fake.set_next_status(Status::Unclaimed);
+    fixture.step_after(0).await;
+    fixture.clock.advance(MINUTE_MS);
+    fixture.restore(backup);
+    fixture.step_after(4 * HOUR_MS).await;
+    assert_eq!(fixture.states(), [SaleState::Sent]);
+    fixture.resume();
+    fixture.fake.edit_payments(|payments| payments[0].status = Status::Paid);
+    fixture.step_after(DAY_MS).await;
+    fixture.assert_paid_once();
 }

@@ -6,35 +6,42 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, SaleState, SetBranding};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::scene::{DAY_MS, MINER, MINUTE_MS, Scene};
+use crate::fixture::{DAY_MS, GatewayFixture, MINER, MINUTE_MS};
 
 /// Returns the number of returned payments attributed to the destination.
-fn returns(scene: &Scene) -> u32 {
-    scene.view(|view| view.destination(MINER)).unwrap().1.returns
+fn returns(fixture: &GatewayFixture) -> u32 {
+    fixture.view(|view| view.destination(MINER)).unwrap().1.returns
 }
 
 /// Asserts that the coins were returned, the sale's reason names the error, and a later sale pays
 /// them once.
-async fn assert_returned(mut scene: Scene, name: &str, is_paused: bool, blamed: u32) {
-    let (sale, gateway) = (scene.sales().remove(0), scene.gateway());
+async fn assert_returned(
+    mut fixture: GatewayFixture,
+    name: &str,
+    is_paused: bool,
+    destination_returns: u32,
+) {
+    let (sale, gateway) = (fixture.sales().remove(0), fixture.gateway());
     assert_eq!(sale.state(), SaleState::Returned, "{name}");
     assert!(sale.reason.contains(name), "{}", sale.reason);
-    assert_eq!((gateway.is_paused, returns(&scene)), (is_paused, blamed), "{name}");
+    assert_eq!((gateway.is_paused, returns(&fixture)), (is_paused, destination_returns), "{name}");
     if is_paused {
-        assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
-        assert!(scene.alarms[0].detail.contains(name), "{:?}", scene.alarms);
-        scene.resume();
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        assert!(fixture.alarms[0].detail.contains(name), "{:?}", fixture.alarms);
+        fixture.resume();
     }
-    scene.after(DAY_MS + MINUTE_MS).await;
-    scene.assert_paid_once();
-    assert_eq!(scene.alarms, []);
+    fixture.step_after(DAY_MS + MINUTE_MS).await;
+    fixture.assert_paid_once();
+    assert_eq!(fixture.alarms, []);
 }
 
 #[tokio::test]
-async fn a_definite_rejection_of_the_only_attempt_returns_the_coins_and_names_the_error() {
-    let named = |status, name, is_pools| (Fault::Named(status, name), name, is_pools);
-    let invalid = |field, is_pools| (Fault::InvalidField(field), "VALIDATION_ERROR", is_pools);
-    for (fault, name, is_pools) in [
+async fn definite_rejection_of_only_attempt_returns_coins_with_reason() {
+    let named =
+        |status, name, is_pool_fault| (Fault::NamedError(status, name), name, is_pool_fault);
+    let invalid =
+        |field, is_pool_fault| (Fault::InvalidField(field), "VALIDATION_ERROR", is_pool_fault);
+    for (fault, name, is_pool_fault) in [
         named(400, "NON_HOLDING_CURRENCY", true),
         named(400, "USER_BUSINESS_ERROR", true),
         named(422, "INSUFFICIENT_FUNDS", true),
@@ -43,31 +50,31 @@ async fn a_definite_rejection_of_the_only_attempt_returns_the_coins_and_names_th
         invalid("items[0].amount.currency", true),
         invalid("items[0].receiver", false),
     ] {
-        let mut scene = Scene::start(Provider::Paypal).await;
-        scene.fake.fail_next(fault);
-        scene.after(0).await;
-        assert_returned(scene, name, is_pools, u32::from(!is_pools)).await;
+        let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+        fixture.fake.fail_next(fault);
+        fixture.step_after(0).await;
+        assert_returned(fixture, name, is_pool_fault, u32::from(!is_pool_fault)).await;
     }
 }
 
 #[tokio::test]
-async fn a_failed_item_counts_against_the_side_that_its_error_names() {
-    for (name, is_paused, blamed) in [
+async fn failed_item_is_attributed_by_error_name() {
+    for (name, is_paused, destination_returns) in [
         ("SPENDING_LIMIT_EXCEEDED", true, 0),
         ("SENDER_STATE_RESTRICTED", true, 0),
         ("RECEIVER_ACCOUNT_LOCKED", false, 1),
         ("RISK_DECLINE", false, 0),
     ] {
-        let mut scene = Scene::start(Provider::Paypal).await;
-        scene.fake.set_next_status(Status::Returned);
-        scene.fake.set_item(0, "FAILED", name);
-        scene.after(0).await;
-        assert_returned(scene, name, is_paused, blamed).await;
+        let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+        fixture.fake.set_next_status(Status::Returned);
+        fixture.fake.set_item(0, "FAILED", name);
+        fixture.step_after(0).await;
+        assert_returned(fixture, name, is_paused, destination_returns).await;
     }
 }
 
 #[tokio::test]
-async fn an_inconclusive_error_keeps_the_coins_and_makes_a_later_rejection_inconclusive() {
+async fn rejection_after_inconclusive_error_leaves_sale_unknown() {
     for (status, name) in [
         (400, "PREVIOUS_REQUEST_IN_PROGRESS"),
         (429, "PREVIOUS_REQUEST_IN_PROGRESS"),
@@ -76,53 +83,53 @@ async fn an_inconclusive_error_keeps_the_coins_and_makes_a_later_rejection_incon
         (408, "TIMEOUT"),
         (409, "CONFLICT"),
     ] {
-        let mut scene = Scene::start(Provider::Paypal).await;
-        scene.fake.fail_next(Fault::Named(status, name));
-        scene.fake.fail_next(Fault::Invalid);
-        scene.after(0).await;
-        assert_eq!(scene.states(), [SaleState::Sending]);
-        assert!(scene.sales()[0].reason.contains(&format!("HTTP {status}")));
-        scene.after(MINUTE_MS).await;
-        assert_eq!(scene.states(), [SaleState::Unknown]);
+        let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+        fixture.fake.fail_next(Fault::NamedError(status, name));
+        fixture.fake.fail_next(Fault::Invalid);
+        fixture.step_after(0).await;
+        assert_eq!(fixture.states(), [SaleState::Sending]);
+        assert!(fixture.sales()[0].reason.contains(&format!("HTTP {status}")));
+        fixture.step_after(MINUTE_MS).await;
+        assert_eq!(fixture.states(), [SaleState::Unknown]);
     }
 }
 
 #[tokio::test]
-async fn a_rejection_after_rate_limits_returns_the_coins_even_under_another_leader() {
+async fn rejection_after_rate_limits_returns_coins_across_leader_changes() {
     for provider in PROVIDERS {
-        let mut scene = Scene::start(provider).await;
+        let mut fixture = GatewayFixture::start(provider).await;
         for fault in [Fault::RateLimit, Fault::RateLimit, Fault::InsufficientFunds] {
-            scene.fake.fail_next(fault);
-            scene.elect();
-            scene.after(MINUTE_MS).await;
+            fixture.fake.fail_next(fault);
+            fixture.elect();
+            fixture.step_after(MINUTE_MS).await;
         }
-        assert_eq!(scene.sales()[0].attempts, 3);
-        assert_eq!(scene.states(), [SaleState::Returned]);
+        assert_eq!(fixture.sales()[0].attempts, 3);
+        assert_eq!(fixture.states(), [SaleState::Returned]);
     }
 }
 
 #[tokio::test]
 async fn a_held_payment_has_its_reason_in_the_sale_and_the_alarm() {
     const NAME: &str = "PENDING_RECIPIENT_NON_HOLDING_CURRENCY_PAYMENT_PREFERENCE";
-    let mut scene = Scene::start(Provider::Paypal).await;
-    scene.fake.set_next_status(Status::Pending);
-    scene.fake.set_item(0, "ONHOLD", NAME);
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.fake.set_next_status(Status::Pending);
+    fixture.fake.set_item(0, "ONHOLD", NAME);
     for wait_ms in [0, 3 * DAY_MS] {
-        scene.after(wait_ms).await;
+        fixture.step_after(wait_ms).await;
     }
-    assert_eq!(scene.states(), [SaleState::Sent]);
+    assert_eq!(fixture.states(), [SaleState::Sent]);
     let cause = format!("ONHOLD {NAME}");
-    assert!(scene.sales()[0].reason.contains(&cause));
-    assert!(scene.alarms[0].detail.contains(&cause), "{:?}", scene.alarms);
+    assert!(fixture.sales()[0].reason.contains(&cause));
+    assert!(fixture.alarms[0].detail.contains(&cause), "{:?}", fixture.alarms);
 }
 
 #[tokio::test]
 async fn a_permission_that_is_granted_later_needs_no_restart() {
-    let mut scene = Scene::start(Provider::Paypal).await;
-    scene.fake.grant_permission();
-    scene.after(0).await;
-    assert_eq!(scene.states(), [SaleState::Returned]);
-    let provider = scene.parts.provider.clone().unwrap();
+    let mut fixture = GatewayFixture::start(Provider::Paypal).await;
+    fixture.fake.grant_permission();
+    fixture.step_after(0).await;
+    assert_eq!(fixture.states(), [SaleState::Returned]);
+    let provider = fixture.deps.provider.clone().unwrap();
     let payment = crate::providers::payment("key", "miner@example.org");
     provider.pay(&payment).await.unwrap();
 }
@@ -133,16 +140,16 @@ async fn the_recipients_email_names_the_pool() {
         (None, "Test Pool", "Payment from Test Pool"),
         (Some("Пул"), "Пул", "Payment from your mining pool"),
     ] {
-        let mut scene = Scene::start(Provider::Paypal).await;
+        let mut fixture = GatewayFixture::start(Provider::Paypal).await;
         if let Some(branded) = branded {
-            scene.apply(Body::SetBranding(SetBranding {
+            fixture.apply(Body::SetBranding(SetBranding {
                 name: Some(branded.into()),
                 reason: "test".into(),
                 ..SetBranding::default()
             }));
         }
-        scene.after(0).await;
-        let mut requests = scene.fake.exchanges().into_iter().map(|it| it.0);
+        fixture.step_after(0).await;
+        let mut requests = fixture.fake.exchanges().into_iter().map(|it| it.0);
         let request = requests.find(|it| it.path == "/v1/payments/payouts");
         let fields = request.unwrap().fields;
         assert_eq!(fields["sender_batch_header"]["email_subject"], subject);

@@ -4,8 +4,8 @@ use raftpool_gateway::fake::{Fake, Fault, SECRET};
 use raftpool_gateway::{AlarmKind, Provider, ProviderError, Stripe};
 use raftpool_ledger::command::{Provider as ProviderId, SaleState};
 
+use crate::fixture::{DAY_MS, GatewayFixture, MINER, MINUTE_MS, TestClock, transport};
 use crate::providers::payment;
-use crate::scene::{DAY_MS, MINER, MINUTE_MS, Scene, TestClock, transport};
 
 async fn platform() -> (Fake, Stripe) {
     let fake = Fake::stripe(TestClock::start()).await.unwrap();
@@ -26,7 +26,7 @@ async fn no_account_is_created_in_a_country_that_the_platform_cannot_pay() {
 }
 
 #[tokio::test]
-async fn a_platform_without_accounts_v1_is_told_stripes_reason() {
+async fn disabled_accounts_v1_error_includes_stripes_message() {
     let (fake, stripe) = platform().await;
     fake.set_accounts_v1_support(false);
     let cause = stripe.create_account("DE").await.unwrap_err().to_string();
@@ -37,7 +37,7 @@ async fn a_platform_without_accounts_v1_is_told_stripes_reason() {
 }
 
 #[tokio::test]
-async fn a_rejection_counts_against_an_account_only_if_it_cannot_receive_transfers() {
+async fn rejection_is_attributed_to_account_only_if_it_cannot_receive() {
     let (fake, stripe) = platform().await;
     let account = stripe.create_account("").await.unwrap().unwrap();
     fake.fail_next(Fault::Invalid);
@@ -52,23 +52,23 @@ async fn a_rejection_counts_against_an_account_only_if_it_cannot_receive_transfe
 }
 
 #[tokio::test]
-async fn an_account_with_the_recipient_agreement_is_kept_and_paid_where_stripe_allows_it() {
-    let mut scene = Scene::start(ProviderId::Stripe).await;
-    let balance_atomic = scene.balance_atomic();
-    scene.fake.set_recipient_agreement("acct_miner", false);
+async fn recipient_agreement_account_is_kept_and_paid_when_allowed() {
+    let mut fixture = GatewayFixture::start(ProviderId::Stripe).await;
+    let balance_atomic = fixture.balance_atomic();
+    fixture.fake.set_recipient_agreement("acct_miner", false);
     for _ in 0..3 {
-        scene.after(DAY_MS + MINUTE_MS).await;
-        assert_eq!(scene.alarm_kinds(), [AlarmKind::Paused]);
-        let detail = &scene.alarms[0].detail;
+        fixture.step_after(DAY_MS + MINUTE_MS).await;
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        let detail = &fixture.alarms[0].detail;
         assert!(detail.contains("transfers_not_allowed"), "{detail}");
         assert!(detail.contains("recipient service agreement"), "{detail}");
-        scene.resume();
+        fixture.resume();
     }
-    assert_eq!(scene.states(), [SaleState::Returned; 3]);
-    assert_eq!(scene.balance_atomic(), balance_atomic);
-    assert!(scene.view(|view| view.destination(MINER)).is_some());
+    assert_eq!(fixture.states(), [SaleState::Returned; 3]);
+    assert_eq!(fixture.balance_atomic(), balance_atomic);
+    assert!(fixture.view(|view| view.destination(MINER)).is_some());
 
-    scene.fake.set_recipient_agreement("acct_miner", true);
-    scene.after(DAY_MS + MINUTE_MS).await;
-    scene.assert_paid_once();
+    fixture.fake.set_recipient_agreement("acct_miner", true);
+    fixture.step_after(DAY_MS + MINUTE_MS).await;
+    fixture.assert_paid_once();
 }

@@ -38,10 +38,7 @@ pub enum AddressError {
     Checksum,
     /// The address belongs to another Monero network.
     #[error("invalid Monero address: it is for {found}, but the pool is on {expected}")]
-    WrongNetwork {
-        found: Network,
-        expected: Network,
-    },
+    WrongNetwork { found: Network, expected: Network },
     /// The address contains keys that no wallet can have.
     #[error("invalid Monero address: it does not contain valid public keys")]
     InvalidKey,
@@ -110,12 +107,12 @@ impl fmt::Debug for Address {
 
 /// Decodes an address into its 69 or 77 bytes and verifies the checksum.
 fn decode(text: &str) -> Result<Vec<u8>, AddressError> {
-    let is_letter = |c: char| c.is_ascii_alphanumeric() && !"0OIl".contains(c);
+    let is_base58 = |c: char| c.is_ascii_alphanumeric() && !"0OIl".contains(c);
     let length = text.chars().count();
     let problem = if length != PLAIN_CHARS && length != INTEGRATED_CHARS {
         Some(AddressError::Length(length))
     } else {
-        let foreign = text.chars().find(|c| !is_letter(*c));
+        let foreign = text.chars().find(|c| !is_base58(*c));
         foreign.map(AddressError::Character)
     };
     if let Some(problem) = problem {

@@ -131,12 +131,16 @@ impl Daemon {
         method: &'static str,
         params: Value,
     ) -> Result<T, ChainError> {
-        let result = self.unchecked(method, params).await?;
+        let result = self.call_unchecked(method, params).await?;
         self.check_status(method, &result)?;
         self.rpc.decode(method, result)
     }
 
-    async fn unchecked(&self, method: &'static str, params: Value) -> Result<Value, ChainError> {
+    async fn call_unchecked(
+        &self,
+        method: &'static str,
+        params: Value,
+    ) -> Result<Value, ChainError> {
         let result = self.rpc.call(method, params).await;
         result.map_err(|error| match error.code() {
             Some(CORE_BUSY) => self.rpc.error(method, Failure::Busy),

@@ -149,7 +149,7 @@ impl DaemonSet {
             let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
                 return false;
             };
-            member.health = Health::of(&result, self.network);
+            member.health = Health::from_poll(&result, self.network);
             member.info = result.ok();
             health::mark_lagging(members);
             for (member, (old, _)) in members.iter().zip(&before) {

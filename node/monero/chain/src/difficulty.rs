@@ -23,7 +23,7 @@ impl Difficulty {
     }
 
     /// Returns the highest difficulty that a proof-of-work hash meets.
-    pub fn of_hash(hash: &[u8; 32]) -> Self {
+    pub fn from_hash(hash: &[u8; 32]) -> Self {
         let quotient = U256::MAX.checked_div(U256::from_le_bytes(*hash));
         let hashes = quotient.map_or(u128::MAX, |quotient| quotient.saturating_to());
         Self::new(hashes).unwrap_or(Self::MIN)

@@ -52,7 +52,7 @@ impl ViewKey {
     /// cannot be decoded.
     pub fn receives_reward(&self, miner_transaction: &[u8]) -> Option<bool> {
         let (prefix, _) = deserialize_partial::<TransactionPrefix>(miner_transaction).ok()?;
-        let keys = PublicKeys::of(&prefix);
+        let keys = PublicKeys::from_prefix(&prefix);
         let is_ours = |index| self.find(&prefix, &keys, index).is_some();
         Some(!prefix.outputs.is_empty() && (0..prefix.outputs.len()).all(is_ours))
     }
@@ -98,7 +98,7 @@ pub fn verify_payment(
     if prefix.unlock_time.0 != 0 {
         return Err("it has an unlock time");
     }
-    let keys = PublicKeys::of(prefix);
+    let keys = PublicKeys::from_prefix(prefix);
     let secrets = key.as_chunks::<32>().0.iter().copied();
     let secrets: Vec<_> = secrets.map(Scalar::from_bytes_mod_order).collect();
     let mut others: Vec<usize> = (0..prefix.outputs.len()).collect();
@@ -206,7 +206,7 @@ struct PublicKeys {
 }
 
 impl PublicKeys {
-    fn of(prefix: &TransactionPrefix) -> Self {
+    fn from_prefix(prefix: &TransactionPrefix) -> Self {
         let extra = prefix.extra.try_parse();
         let additional = extra.tx_additional_pubkeys().unwrap_or_default();
         Self {

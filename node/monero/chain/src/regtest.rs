@@ -57,7 +57,10 @@ pub enum RegtestError {
 }
 
 /// Polls `check` until it returns a value. Fails if `check` fails, or after two minutes.
-pub async fn wait_for<T, F>(what: &str, mut check: impl FnMut() -> F) -> Result<T, RegtestError>
+pub async fn wait_for<T, F>(
+    description: &str,
+    mut check: impl FnMut() -> F,
+) -> Result<T, RegtestError>
 where
     F: Future<Output = Result<Option<T>, ChainError>>,
 {
@@ -68,7 +71,7 @@ where
         }
         sleep(POLL_INTERVAL).await;
     }
-    Err(RegtestError::TimedOut(what.to_owned()))
+    Err(RegtestError::TimedOut(description.to_owned()))
 }
 
 /// Derives a standard address from a number. Anyone can derive its keys, so it must never receive

@@ -36,7 +36,7 @@ pub enum Algorithm {
 impl Algorithm {
     /// Returns the algorithm for a block major version, or [`TemplateError::UnsupportedFork`]
     /// outside [`SUPPORTED`].
-    pub fn of_version(major_version: u8) -> Result<Self, TemplateError> {
+    pub fn for_version(major_version: u8) -> Result<Self, TemplateError> {
         match SUPPORTED.contains(&major_version) {
             true => Ok(Self::RandomX),
             false => Err(TemplateError::UnsupportedFork { major_version }),
@@ -60,9 +60,7 @@ pub enum TemplateError {
         SUPPORTED.start(),
         SUPPORTED.end()
     )]
-    UnsupportedFork {
-        major_version: u8,
-    },
+    UnsupportedFork { major_version: u8 },
     /// Work derived from the template would be invalid.
     #[error("the template has an unknown layout: {0}")]
     UnknownLayout(&'static str),
@@ -122,7 +120,7 @@ impl BlockTemplate {
         use TemplateError::UnknownLayout;
         let blob = hex::decode(&raw.blocktemplate_blob).unwrap_or_default();
         let major_version = *blob.first().ok_or(UnknownLayout("it has no block"))?;
-        let algorithm = Algorithm::of_version(major_version)?;
+        let algorithm = Algorithm::for_version(major_version)?;
         let block = deserialize::<monero::Block>(&blob).ok();
         let block = block
             .filter(|block| serialize(block) == blob)

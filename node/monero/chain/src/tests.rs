@@ -28,13 +28,13 @@ fn response(name: &str) -> Value {
 }
 
 /// Returns prepared responses in order, and then behaves like a server that is down.
-struct Script {
+struct ScriptedTransport {
     name: &'static str,
     responses: Mutex<VecDeque<Result<Value, TransportError>>>,
     requests: Mutex<Vec<Value>>,
 }
 
-impl Script {
+impl ScriptedTransport {
     fn new(name: &'static str, responses: impl IntoIterator<Item = Value>) -> Arc<Self> {
         Arc::new(Self {
             name,
@@ -48,7 +48,7 @@ impl Script {
     }
 }
 
-impl Transport for Script {
+impl Transport for ScriptedTransport {
     fn name(&self) -> &str {
         self.name
     }
@@ -63,5 +63,5 @@ impl Transport for Script {
 
 /// Creates a daemon that replays the named recorded responses.
 fn daemon(names: &[&str]) -> Daemon {
-    Daemon::new(Script::new("a", names.iter().map(|name| response(name))))
+    Daemon::new(ScriptedTransport::new("a", names.iter().map(|name| response(name))))
 }

@@ -150,7 +150,7 @@ impl Wallet {
         priority: Priority,
     ) -> Result<SignedTransaction, ChainError> {
         const METHOD: &str = "transfer";
-        let total = total_of(payees)
+        let total = total_amount(payees)
             .map_err(|problem| self.rpc.error(METHOD, Failure::InvalidRequest(problem)))?;
         let destination = |payee: &Payee| json!({"address": payee.address.as_str(), "amount": payee.amount_atomic});
         let params = json!({
@@ -161,8 +161,8 @@ impl Wallet {
             "get_tx_hex": true,
             "get_tx_key": true,
         });
-        let built: Built = self.call(METHOD, params).await?;
-        built.checked(total).map_err(|problem| self.rpc.invalid(METHOD, problem))
+        let built: TransferResponse = self.call(METHOD, params).await?;
+        built.validate(total).map_err(|problem| self.rpc.invalid(METHOD, problem))
     }
 
     /// Returns the wallet's transactions in the given blocks, sorted by height. Destinations are
@@ -250,7 +250,7 @@ impl fmt::Debug for Wallet {
 }
 
 /// Returns the sum of the amounts, or an error if the payees do not fit into one transaction.
-fn total_of(payees: &[Payee]) -> Result<u64, &'static str> {
+fn total_amount(payees: &[Payee]) -> Result<u64, &'static str> {
     if payees.is_empty() || payees.len() > PAYEES_MAX as usize {
         return Err("a transaction has 1 to 15 payees");
     }
@@ -261,7 +261,7 @@ fn total_of(payees: &[Payee]) -> Result<u64, &'static str> {
 
 /// The result of `transfer`.
 #[derive(Deserialize)]
-struct Built {
+struct TransferResponse {
     tx_hash: Hash,
     tx_blob: String,
     tx_key: String,
@@ -270,8 +270,8 @@ struct Built {
     weight: u64,
 }
 
-impl Built {
-    fn checked(self, total: u64) -> Result<SignedTransaction, &'static str> {
+impl TransferResponse {
+    fn validate(self, total: u64) -> Result<SignedTransaction, &'static str> {
         if self.amount != total {
             return Err("the amount differs from the request");
         }

@@ -32,11 +32,12 @@ pub(crate) struct Submission {
 
 impl Submission {
     pub(crate) async fn run(self) {
-        let (id, begun) = (self.block.id, Instant::now());
+        let (id, started) = (self.block.id, Instant::now());
         let mut backoff = BACKOFF_FIRST;
         loop {
             // Evaluated before submitting, because afterwards the new tip may be this block.
-            let is_last = !self.board.is_on_tip(&self.job) || begun.elapsed() > SUBMITTING_MAX;
+            let is_last_attempt =
+                !self.board.is_on_tip(&self.job) || started.elapsed() > SUBMITTING_MAX;
             match self.daemons.submit_block(&self.block).await.outcome() {
                 Ok(BlockOutcome::Accepted(_)) => {
                     (self.count)("accepted");
@@ -44,7 +45,7 @@ impl Submission {
                     tracing::info!(target: LOG_TARGET, block = %id, "block accepted by the network");
                     return;
                 }
-                Ok(BlockOutcome::Rejected(error)) if is_last => {
+                Ok(BlockOutcome::Rejected(error)) if is_last_attempt => {
                     (self.count)("refused");
                     tracing::error!(target: LOG_TARGET, block = %id, %error, "block rejected by \
                         the daemons");
@@ -58,7 +59,7 @@ impl Submission {
                             by the daemons; retrying until the tip changes");
                     }
                 }
-                Ok(BlockOutcome::NotInMainChain) if is_last => {
+                Ok(BlockOutcome::NotInMainChain) if is_last_attempt => {
                     (self.count)("not_in_main_chain");
                     tracing::warn!(target: LOG_TARGET, block = %id, "another block has taken the \
                         height of a found block");
@@ -66,7 +67,7 @@ impl Submission {
                 }
                 // The daemons may not have the parent yet.
                 Ok(BlockOutcome::NotInMainChain) => (self.count)("refused_for_now"),
-                Ok(BlockOutcome::Unverified(error)) | Err(error) if is_last => {
+                Ok(BlockOutcome::Unverified(error)) | Err(error) if is_last_attempt => {
                     (self.count)("given_up");
                     tracing::error!(target: LOG_TARGET, block = %id, %error, "gave up submitting \
                         a block");

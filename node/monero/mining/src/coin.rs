@@ -9,8 +9,8 @@ use futures_util::future::BoxFuture;
 use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_monero_chain::{Address, DaemonSet, Difficulty, MoneroAddresses, Network};
 use raftpool_stratum::{
-    Arrival, Coin, Handler, NodeIdentity, Protocol, RequestId, StratumConfig, StratumError,
-    StratumParts, StratumServer,
+    Coin, Handler, IncomingConnection, NodeIdentity, Protocol, RequestId, StratumConfig,
+    StratumDeps, StratumError, StratumServer,
 };
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -22,14 +22,14 @@ use crate::jobs::{Job, JobBoard};
 use crate::messages::write_error;
 use crate::metrics::Metrics;
 use crate::session::Session;
-use crate::templates::Templates;
+use crate::templates::TemplateFetcher;
 use crate::work::{Work, share_difficulty};
 
 /// The mining server's context, specialized for Monero.
 pub(crate) type Context = raftpool_stratum::Context<Monero>;
 
 /// Monero-specific dependencies of the mining server.
-pub struct MoneroParts {
+pub struct MoneroDeps {
     /// Provides templates and receives blocks. The caller must poll it every
     /// [`TIP_POLL_INTERVAL`](crate::TIP_POLL_INTERVAL).
     pub daemons: DaemonSet,
@@ -71,12 +71,12 @@ pub fn default_config(listen: Vec<SocketAddr>) -> StratumConfig {
 /// See [`StratumServer::start`].
 pub async fn start(
     config: StratumConfig,
-    parts: StratumParts,
-    monero: MoneroParts,
+    parts: StratumDeps,
+    monero: MoneroDeps,
 ) -> Result<(StratumServer, Feed), StratumError> {
     let board = Arc::new(JobBoard::new(Metrics::register(&parts.registry)?));
     let coin = Monero {
-        templates: Templates {
+        templates: TemplateFetcher {
             board: board.clone(),
             daemons: monero.daemons,
             hasher: monero.hasher,
@@ -93,7 +93,7 @@ pub async fn start(
 
 /// Monero's implementation of the coin traits.
 pub(crate) struct Monero {
-    templates: Templates,
+    templates: TemplateFetcher,
     pub(crate) identity: NodeIdentity,
     pub(crate) reconnect_to: Option<(String, u16)>,
 }
@@ -103,7 +103,7 @@ impl Monero {
         &self.templates.board
     }
 
-    fn payee(&self, text: &str) -> Result<Address, String> {
+    fn parse_payee(&self, text: &str) -> Result<Address, String> {
         Address::parse(text, self.templates.network).map_err(|error| {
             // The server already prefixes the message with "invalid address".
             let problem = error.to_string().replace("invalid Monero address: ", "");
@@ -114,7 +114,7 @@ impl Monero {
 
 impl Payees for Monero {
     fn canonical_payee(&self, text: &str) -> Result<String, String> {
-        Ok(self.payee(text)?.as_str().to_owned())
+        Ok(self.parse_payee(text)?.as_str().to_owned())
     }
 
     fn check_payee(&self, address: &str, _: &str, _: u32) -> Result<(), String> {
@@ -139,8 +139,8 @@ impl Mining for Monero {
         self.board().heights_late(job)
     }
 
-    fn withdrawal(&self, _: &Job) -> Option<&'static str> {
-        self.board().withdrawal()
+    fn withdrawal_reason(&self, _: &Job) -> Option<&'static str> {
+        self.board().withdrawal_reason()
     }
 
     fn fingerprint(work: &Work) -> u128 {
@@ -160,7 +160,7 @@ impl Mining for Monero {
     }
 
     fn difficulty_of(hash: &[u8; 32]) -> String {
-        Difficulty::of_hash(hash).to_string()
+        Difficulty::from_hash(hash).to_string()
     }
 
     fn is_block(&self, job: &Job, hash: &[u8; 32]) -> bool {
@@ -195,31 +195,31 @@ impl Coin for Monero {
         Box::pin(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = templates.follow() => {}
+                () = templates.run() => {}
             }
         })
     }
 
     fn handler(context: &Arc<Context>, protocol: Protocol) -> Option<Arc<dyn Handler>> {
-        let handler: Arc<dyn Handler> = Arc::new(Port(context.clone()));
+        let handler: Arc<dyn Handler> = Arc::new(StratumHandler(context.clone()));
         (protocol == Protocol::STRATUM).then_some(handler)
     }
 }
 
-struct Port(Arc<Context>);
+struct StratumHandler(Arc<Context>);
 
-impl Handler for Port {
-    fn farewell(&self, message: &str) -> BytesMut {
+impl Handler for StratumHandler {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         let mut out = BytesMut::new();
         write_error(&mut out, &RequestId::null(), message);
         out
     }
 
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+    fn serve(self: Arc<Self>, connection: IncomingConnection) -> BoxFuture<'static, ()> {
         Box::pin(
             self.0
                 .clone()
-                .serve_lines(arrival, |client, context| Box::new(Session::new(client, context))),
+                .serve_lines(connection, |client, context| Box::new(Session::new(client, context))),
         )
     }
 }

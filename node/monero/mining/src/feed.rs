@@ -11,7 +11,7 @@ use crate::jobs::JobBoard;
 /// Whether jobs are being served and, if not, why. Each failure state clears automatically with its
 /// cause.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Condition {
+pub enum FeedStatus {
     /// The node is waiting for its first template and for the hasher.
     Starting,
     /// Jobs are being served.
@@ -24,7 +24,7 @@ pub enum Condition {
     HasherUnavailable,
 }
 
-impl Condition {
+impl FeedStatus {
     pub fn is_mining(&self) -> bool {
         *self == Self::Mining
     }
@@ -44,7 +44,7 @@ impl Condition {
 }
 
 /// Formats the status for operators.
-impl fmt::Display for Condition {
+impl fmt::Display for FeedStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Starting => f.write_str("waiting for the first block template and the hasher"),
@@ -61,8 +61,8 @@ impl fmt::Display for Condition {
 pub struct Feed(pub(crate) Arc<JobBoard>);
 
 impl Feed {
-    pub fn condition(&self) -> Condition {
-        self.0.condition()
+    pub fn status(&self) -> FeedStatus {
+        self.0.status()
     }
 
     /// Returns the template of the newest job, or `None` if there are no jobs.

@@ -9,7 +9,7 @@ use raftpool_monero_chain::{BlockTemplate, Hash, TemplateError};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use crate::feed::Condition;
+use crate::feed::FeedStatus;
 use crate::metrics::Metrics;
 
 /// Operators filter all mining server logs by the `raftpool_stratum` prefix.
@@ -67,7 +67,7 @@ pub(crate) struct JobBoard {
 }
 
 struct State {
-    condition: Condition,
+    status: FeedStatus,
     /// Kept when jobs are withdrawn.
     newest: Option<Arc<Job>>,
     /// The tip before the newest job's, and the time it was replaced.
@@ -79,7 +79,7 @@ impl JobBoard {
         Self {
             current: watch::Sender::new(None),
             state: Mutex::new(State {
-                condition: Condition::Starting,
+                status: FeedStatus::Starting,
                 newest: None,
                 previous_tip: None,
             }),
@@ -96,13 +96,13 @@ impl JobBoard {
         self.current.borrow().clone()
     }
 
-    pub(crate) fn condition(&self) -> Condition {
-        self.state.lock().condition.clone()
+    pub(crate) fn status(&self) -> FeedStatus {
+        self.state.lock().status.clone()
     }
 
     /// Returns the miner-facing reason that there are no jobs.
-    pub(crate) fn withdrawal(&self) -> Option<&'static str> {
-        self.state.lock().condition.message_for_miners()
+    pub(crate) fn withdrawal_reason(&self) -> Option<&'static str> {
+        self.state.lock().status.message_for_miners()
     }
 
     pub(crate) fn publish(&self, template: BlockTemplate, base_reward_atomic: u64) -> Arc<Job> {
@@ -113,7 +113,7 @@ impl JobBoard {
         {
             state.previous_tip = Some((old.template.prev_hash, published));
         }
-        if !state.condition.is_mining() {
+        if !state.status.is_mining() {
             tracing::info!(target: LOG_TARGET, height = template.height, "serving Monero jobs");
         }
         let job = Arc::new(Job {
@@ -123,20 +123,20 @@ impl JobBoard {
             published,
         });
         state.newest = Some(job.clone());
-        state.condition = Condition::Mining;
-        self.metrics.set(&state.condition);
+        state.status = FeedStatus::Mining;
+        self.metrics.set(&state.status);
         self.current.send_replace(Some(job.clone()));
         job
     }
 
     /// Stops jobs until the next [`Self::publish`].
-    pub(crate) fn withdraw(&self, condition: Condition) {
+    pub(crate) fn withdraw(&self, status: FeedStatus) {
         let mut state = self.state.lock();
-        if discriminant(&state.condition) != discriminant(&condition) {
-            tracing::error!(target: LOG_TARGET, reason = %condition, "stopped serving Monero jobs");
+        if discriminant(&state.status) != discriminant(&status) {
+            tracing::error!(target: LOG_TARGET, reason = %status, "stopped serving Monero jobs");
         }
-        self.metrics.set(&condition);
-        state.condition = condition;
+        self.metrics.set(&status);
+        state.status = status;
         self.current.send_if_modified(|job| job.take().is_some());
     }
 
@@ -174,10 +174,8 @@ impl JobBoard {
     /// Returns whether the chain could still pay for a block from `job`. An unreachable daemon may
     /// return in time, whereas a fork means that the chain has moved on.
     pub(crate) fn can_be_paid(&self, job: &Job) -> bool {
-        let is_forked = matches!(
-            self.condition(),
-            Condition::Unsupported(TemplateError::UnsupportedFork { .. })
-        );
+        let is_forked =
+            matches!(self.status(), FeedStatus::Unsupported(TemplateError::UnsupportedFork { .. }));
         !is_forked && self.heights_late(job) == 0
     }
 }

@@ -36,7 +36,7 @@ mod session;
 mod templates;
 mod work;
 
-pub use coin::{MoneroParts, default_config, start};
-pub use feed::{Condition, Feed};
+pub use coin::{MoneroDeps, default_config, start};
+pub use feed::{Feed, FeedStatus};
 pub use hasher::Hasher;
 pub use templates::TIP_POLL_INTERVAL;

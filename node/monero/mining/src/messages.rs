@@ -84,12 +84,12 @@ struct RawRequest<'a> {
 
 /// Parses one line. The error is a message for the miner.
 pub(crate) fn parse(line: &str) -> Result<Request, &'static str> {
-    const NO_REQUEST: &str = "the line is not a JSON request of Monero's stratum protocol";
+    const NOT_A_REQUEST: &str = "the line is not a JSON request of Monero's stratum protocol";
     // `serde_json` would also accept an array as positional fields.
     if !line.trim_start().starts_with('{') {
-        return Err(NO_REQUEST);
+        return Err(NOT_A_REQUEST);
     }
-    let raw: RawRequest<'_> = serde_json::from_str(line).map_err(|_| NO_REQUEST)?;
+    let raw: RawRequest<'_> = serde_json::from_str(line).map_err(|_| NOT_A_REQUEST)?;
     let id = RequestId::read(raw.id).ok_or("the id must be a number, a string or null")?;
     let call = match raw.method.as_str() {
         "login" => Call::Login(login(&raw.params)),
@@ -170,13 +170,13 @@ pub(crate) fn write_login(out: &mut BytesMut, id: &RequestId, job: &JobMessage) 
 
 pub(crate) fn write_error(out: &mut BytesMut, id: &RequestId, message: &str) {
     // xmrig-proxy copies the message into its own JSON without escaping it.
-    let plain = |c: char| match c {
+    let sanitize = |c: char| match c {
         '"' => '\'',
         '\\' => '/',
         _ if c.is_control() => ' ',
         _ => c,
     };
-    let message: String = message.chars().map(plain).collect();
+    let message: String = message.chars().map(sanitize).collect();
     begin_response(out, id);
     if id.is_null() {
         // XMRig shows an error without an ID only if it has a method.

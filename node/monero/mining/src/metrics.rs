@@ -3,7 +3,7 @@
 use prometheus::{IntGaugeVec, Opts, Registry};
 use raftpool_monero_chain::TemplateError;
 
-use crate::feed::Condition;
+use crate::feed::FeedStatus;
 
 const NO_DAEMON: &str = "no_daemon";
 const UNSUPPORTED_FORK: &str = "unsupported_fork";
@@ -23,17 +23,19 @@ impl Metrics {
         let jobs_stopped = IntGaugeVec::new(options, &["reason"])?;
         registry.register(Box::new(jobs_stopped.clone()))?;
         let metrics = Self { jobs_stopped };
-        metrics.set(&Condition::Starting);
+        metrics.set(&FeedStatus::Starting);
         Ok(metrics)
     }
 
-    pub(crate) fn set(&self, condition: &Condition) {
-        let current = match condition {
-            Condition::Starting | Condition::Mining => None,
-            Condition::NoDaemon(_) => Some(NO_DAEMON),
-            Condition::Unsupported(TemplateError::UnsupportedFork { .. }) => Some(UNSUPPORTED_FORK),
-            Condition::Unsupported(TemplateError::UnknownLayout(_)) => Some(UNKNOWN_LAYOUT),
-            Condition::HasherUnavailable => Some(HASHER),
+    pub(crate) fn set(&self, status: &FeedStatus) {
+        let current = match status {
+            FeedStatus::Starting | FeedStatus::Mining => None,
+            FeedStatus::NoDaemon(_) => Some(NO_DAEMON),
+            FeedStatus::Unsupported(TemplateError::UnsupportedFork { .. }) => {
+                Some(UNSUPPORTED_FORK)
+            }
+            FeedStatus::Unsupported(TemplateError::UnknownLayout(_)) => Some(UNKNOWN_LAYOUT),
+            FeedStatus::HasherUnavailable => Some(HASHER),
         };
         for reason in [NO_DAEMON, UNSUPPORTED_FORK, UNKNOWN_LAYOUT, HASHER] {
             let gauge = self.jobs_stopped.with_label_values(&[reason]);

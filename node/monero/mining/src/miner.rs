@@ -71,7 +71,7 @@ impl MinerJob {
         u64::MAX / self.target.max(1)
     }
 
-    fn read(job: Value) -> Option<Self> {
+    fn parse(job: Value) -> Option<Self> {
         let job: JobMessage = serde_json::from_value(job).ok()?;
         let blob = hex::decode(&job.blob).ok()?;
         let is_valid = job.algo == "rx/0" && blob.len() >= NONCE_OFFSET + NONCE_BYTES;
@@ -132,7 +132,7 @@ impl Miner {
         let params = json!({"login": login, "pass": "x", "agent": agent, "algo": ["rx/0"]});
         let result = miner.call("login", params).await?;
         miner.session_id = result["id"].clone();
-        miner.take_job(result["job"].clone())?;
+        miner.set_job(result["job"].clone())?;
         Ok(miner)
     }
 
@@ -218,7 +218,7 @@ impl Miner {
         let message: Value =
             serde_json::from_str(&line?).map_err(|_| MinerError::Protocol("it is not JSON"))?;
         if message["method"] == "job" {
-            self.take_job(message["params"].clone())?;
+            self.set_job(message["params"].clone())?;
         }
         if message["id"].is_null()
             && let Some(reason) = message["error"]["message"].as_str()
@@ -228,8 +228,8 @@ impl Miner {
         Ok(message)
     }
 
-    fn take_job(&mut self, job: Value) -> Result<(), MinerError> {
-        let job = MinerJob::read(job).ok_or(MinerError::Protocol("the job is invalid"))?;
+    fn set_job(&mut self, job: Value) -> Result<(), MinerError> {
+        let job = MinerJob::parse(job).ok_or(MinerError::Protocol("the job is invalid"))?;
         if job == self.job {
             return Err(MinerError::Protocol("the job is a duplicate"));
         }

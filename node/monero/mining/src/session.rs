@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Answer, Client, LineSession, MalformedLines, Next, Protocol, Refusal, RefusalKind, RequestId,
-    SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
+    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Monero};
@@ -53,18 +53,18 @@ impl LineSession<Monero> for Session {
             self.requests_before_login += 1;
             if self.requests_before_login > context.requests_before_authorization_max() {
                 let message = "too many requests before the login";
-                self.reject_line(RefusalKind::TooMany, message, context, out);
+                self.reject_line(RejectionKind::TooMany, message, context, out);
                 return Next::Close("chatty");
             }
             if !context.allows_request(self.client.remote()) {
-                self.reject_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
+                self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
                 return Next::Close(TOO_FAST);
             }
         }
         match messages::parse(line) {
             Ok(request) => self.request(request, context, out),
             Err(problem) => {
-                self.reject_line(RefusalKind::Malformed, problem, context, out);
+                self.reject_line(RejectionKind::Malformed, problem, context, out);
                 match self.malformed_lines.note(context.malformed_lines_max()) {
                     true => Next::Close("malformed"),
                     false => Next::Continue,
@@ -73,15 +73,15 @@ impl LineSession<Monero> for Session {
         }
     }
 
-    fn answer(&self, Answer { id, result }: Answer, out: &mut BytesMut) {
+    fn response(&self, ShareResponse { id, result }: ShareResponse, out: &mut BytesMut) {
         match result {
             Ok(()) => messages::write_status(out, &id, "OK"),
-            Err(refusal) => messages::write_error(out, &id, &refusal.message),
+            Err(rejection) => messages::write_error(out, &id, &rejection.message),
         }
     }
 
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
-        let Some(message) = self.issue(job, context) else {
+        let Some(message) = self.issue_job(job, context) else {
             return;
         };
         match self.login_id.take() {
@@ -98,7 +98,7 @@ impl LineSession<Monero> for Session {
     /// Closes the connection. The protocol cannot pause a miner, which works on its last job for as
     /// long as it is connected.
     fn jobs_withdrawn(&mut self, context: &Context, out: &mut BytesMut) -> Next {
-        self.last_word(no_jobs(context), out);
+        self.close_message(no_jobs(context), out);
         Next::Close(NO_JOBS)
     }
 
@@ -112,7 +112,7 @@ impl LineSession<Monero> for Session {
     /// In this protocol only the miner sends pings.
     fn ping(&self, _: &mut BytesMut) {}
 
-    fn last_word(&self, message: &str, out: &mut BytesMut) {
+    fn close_message(&self, message: &str, out: &mut BytesMut) {
         messages::write_error(out, &RequestId::null(), message);
     }
 }
@@ -134,14 +134,14 @@ impl Session {
         match call {
             Call::Login(login) => return self.log_in(id, &login, context, out),
             Call::Submit(submit) => {
-                if let Err(refusal) = self.submit(&id, submit, context) {
-                    messages::write_error(out, &id, &refusal.message);
+                if let Err(rejection) = self.submit(&id, submit, context) {
+                    messages::write_error(out, &id, &rejection.message);
                 }
             }
             Call::KeepAlive => messages::write_status(out, &id, "KEEPALIVED"),
             Call::GetJob => match context.coin().board().current() {
                 None => messages::write_error(out, &id, no_jobs(context)),
-                Some(job) => match self.issue(&job, context) {
+                Some(job) => match self.issue_job(&job, context) {
                     Some(message) => messages::write_result(out, &id, &message),
                     None => messages::write_error(out, &id, NOT_LOGGED_IN),
                 },
@@ -152,7 +152,7 @@ impl Session {
                 );
                 if !self.client.is_authorized() {
                     let remote = self.client.remote();
-                    context.note_rejected_request(remote, RefusalKind::Handshake, &message);
+                    context.note_rejected_request(remote, RejectionKind::Handshake, &message);
                 }
                 messages::write_error(out, &id, &message);
             }
@@ -160,9 +160,15 @@ impl Session {
         Next::Continue
     }
 
-    fn reject_line(&self, kind: RefusalKind, message: &str, context: &Context, out: &mut BytesMut) {
+    fn reject_line(
+        &self,
+        kind: RejectionKind,
+        message: &str,
+        context: &Context,
+        out: &mut BytesMut,
+    ) {
         context.note_rejected_request(self.client.remote(), kind, message);
-        self.last_word(message, out);
+        self.close_message(message, out);
     }
 
     fn log_in(
@@ -174,7 +180,7 @@ impl Session {
     ) -> Next {
         let (remote, was_authorized) = (self.client.remote(), self.client.is_authorized());
         let Some(job) = context.coin().board().current() else {
-            context.note_rejected_request(remote, RefusalKind::Unavailable, no_jobs(context));
+            context.note_rejected_request(remote, RejectionKind::Unavailable, no_jobs(context));
             messages::write_error(out, &id, no_jobs(context));
             return Next::Close(NO_JOBS);
         };
@@ -190,13 +196,13 @@ impl Session {
                 }
                 Next::Continue
             }
-            Err(refusal) => {
-                context.note_rejected_login(remote, &refusal);
-                messages::write_error(out, &id, &refusal.message);
+            Err(rejection) => {
+                context.note_rejected_login(remote, &rejection);
+                messages::write_error(out, &id, &rejection.message);
                 // XMRig logs in only once per connection and would hang if this one stayed open.
                 match was_authorized {
                     true => Next::Continue,
-                    false => Next::Close(refusal.closes.unwrap_or("unauthorized")),
+                    false => Next::Close(rejection.closes.unwrap_or("unauthorized")),
                 }
             }
         }
@@ -208,27 +214,27 @@ impl Session {
         login: &Login,
         job: &Job,
         context: &Context,
-    ) -> Result<Vec<String>, Refusal> {
+    ) -> Result<Vec<String>, RequestRejection> {
         let algorithm = job.template.algorithm;
         if !login.supports(algorithm) {
             let name = algorithm.name();
             let message = format!("unsupported algorithm: Monero requires {name}");
-            return Err(Refusal::other(message).of_kind(RefusalKind::Algorithm));
+            return Err(RequestRejection::other(message).with_kind(RejectionKind::Algorithm));
         }
         let (worker, password) = (login.rig_id.as_deref(), login.password.as_deref());
         if let Some(again) = context.authorize_again(&login.user, worker, password, &self.client) {
             return again;
         }
         self.client.set_agent(login.agent.clone());
-        let mut grant = context.authorize(&login.user, worker, password, self.client.visitor())?;
+        let mut grant = context.authorize(&login.user, worker, password, self.client.info())?;
         let remarks = std::mem::take(&mut grant.remarks);
-        grant.take_effect(&self.client, Protocol::STRATUM);
+        grant.apply(&self.client, Protocol::STRATUM);
         Ok(remarks)
     }
 
     /// Issues `job` with a new ID and extra nonce, because XMRig disconnects on a duplicate job.
     /// Returns `None` before login.
-    fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
+    fn issue_job(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
         let difficulty = context.difficulty_for(&self.client, job)?;
         let number = context.unique_number();
         if self.sent.len() >= JOBS_KEPT {
@@ -253,14 +259,14 @@ impl Session {
         id: &RequestId,
         submit: Result<Submit, &'static str>,
         context: &Context,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestRejection> {
         let client = &self.client;
         if !client.is_authorized() {
             return Err(context.reject(client, RejectReason::Unauthorized, NOT_LOGGED_IN));
         }
         let submit =
             submit.map_err(|problem| context.reject(client, RejectReason::Malformed, problem))?;
-        let sent = self.find(&submit.job_id, context)?;
+        let sent = self.find_job(&submit.job_id, context)?;
         let target = share_difficulty(sent.difficulty);
         if submit.result.is_some_and(|hash| !target.is_met_by(&hash)) {
             return Err(context.reject_low_difficulty(client, sent.difficulty));
@@ -278,14 +284,14 @@ impl Session {
         context.submit(client, share)
     }
 
-    fn find(&self, job_id: &str, context: &Context) -> Result<&SentJob, Refusal> {
+    fn find_job(&self, job_id: &str, context: &Context) -> Result<&SentJob, RequestRejection> {
         let digits = job_id.strip_prefix(self.tag.as_str());
         let number = digits.and_then(|digits| u64::from_str_radix(digits, 16).ok());
         let first_kept = self.sent.front().map_or(0, |sent| sent.number);
-        let is_forgotten = |number: u64| self.client.id() < number && number < first_kept;
+        let is_evicted = |number: u64| self.client.id() < number && number < first_kept;
         match self.sent.iter().find(|sent| Some(sent.number) == number) {
             Some(sent) if sent.job.number >= context.coin().board().oldest_number() => Ok(sent),
-            None if !number.is_some_and(is_forgotten) => {
+            None if !number.is_some_and(is_evicted) => {
                 Err(context.reject_unknown_job(&self.client))
             }
             _ => {
@@ -298,6 +304,6 @@ impl Session {
 
 fn no_jobs(context: &Context) -> &'static str {
     // Jobs may have resumed in the meantime.
-    let withdrawal = context.coin().board().withdrawal();
+    let withdrawal = context.coin().board().withdrawal_reason();
     withdrawal.unwrap_or("no jobs: try again")
 }

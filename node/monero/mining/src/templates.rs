@@ -12,7 +12,7 @@ use raftpool_monero_chain::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::feed::Condition;
+use crate::feed::FeedStatus;
 use crate::hasher::Hasher;
 use crate::jobs::JobBoard;
 use crate::work::NONCE_OFFSET;
@@ -33,14 +33,14 @@ const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;
 const EMISSION_SPEED: u32 = 19;
 
 /// A template and its reward excluding fees.
-struct Offer {
+struct FetchedTemplate {
     template: BlockTemplate,
     base_reward_atomic: u64,
 }
 
 /// Fetches templates and publishes them to a [`JobBoard`].
 #[derive(Clone)]
-pub(crate) struct Templates {
+pub(crate) struct TemplateFetcher {
     pub(crate) board: Arc<JobBoard>,
     pub(crate) daemons: DaemonSet,
     pub(crate) hasher: Arc<dyn Hasher>,
@@ -50,9 +50,9 @@ pub(crate) struct Templates {
     pub(crate) refresh: Duration,
 }
 
-impl Templates {
+impl TemplateFetcher {
     /// Runs until the future is dropped.
-    pub(crate) async fn follow(self) {
+    pub(crate) async fn run(self) {
         let mut members = self.daemons.subscribe();
         let mut failing_since = None;
         loop {
@@ -61,11 +61,11 @@ impl Templates {
                     failing_since = None;
                     wait
                 }
-                Err(condition) => {
+                Err(status) => {
                     let since = *failing_since.get_or_insert_with(Instant::now);
-                    let is_final = matches!(condition, Condition::Unsupported(_));
+                    let is_final = matches!(status, FeedStatus::Unsupported(_));
                     if is_final || since.elapsed() >= OUTAGE_MAX {
-                        self.board.withdraw(condition);
+                        self.board.withdraw(status);
                     }
                     RETRY_INTERVAL
                 }
@@ -79,15 +79,15 @@ impl Templates {
     }
 
     /// Publishes a job if one is due and returns the time until the next refresh.
-    async fn update(&self) -> Result<Duration, Condition> {
-        let Offer { template, base_reward_atomic } = self.request().await?;
+    async fn update(&self) -> Result<Duration, FeedStatus> {
+        let FetchedTemplate { template, base_reward_atomic } = self.fetch().await?;
         self.hasher.set_seed(template.seed_hash.0);
         if let Some(next) = template.next_seed_hash {
             self.hasher.prepare(next.0);
         }
         let can_verify = self.hasher.is_ready(&template.seed_hash.0);
         let job = match self.board.current() {
-            None if !can_verify => return Err(Condition::HasherUnavailable),
+            None if !can_verify => return Err(FeedStatus::HasherUnavailable),
             Some(job)
                 if job.template.prev_hash == template.prev_hash
                     && job.published.elapsed() < self.refresh =>
@@ -98,20 +98,20 @@ impl Templates {
         };
         match can_verify {
             true => Ok(self.refresh.saturating_sub(job.published.elapsed())),
-            false => Err(Condition::HasherUnavailable),
+            false => Err(FeedStatus::HasherUnavailable),
         }
     }
 
-    async fn request(&self) -> Result<Offer, Condition> {
+    async fn fetch(&self) -> Result<FetchedTemplate, FeedStatus> {
         let healthy = self.daemons.healthy();
         let highest = healthy.first().map_or(0, |(_, info)| info.tip_height);
-        let query = |daemon| self.request_from(daemon, highest);
+        let query = |daemon| self.fetch_from(daemon, highest);
         match self.daemons.query(query).await {
-            Ok(offer) => offer.map_err(Condition::Unsupported),
+            Ok(fetched) => fetched.map_err(FeedStatus::Unsupported),
             Err(ChainError { failure: Failure::Template(error), .. }) => {
-                Err(Condition::Unsupported(error))
+                Err(FeedStatus::Unsupported(error))
             }
-            Err(error) => Err(Condition::NoDaemon(error)),
+            Err(error) => Err(FeedStatus::NoDaemon(error)),
         }
     }
 
@@ -119,18 +119,18 @@ impl Templates {
     ///
     /// An unsupported fork is returned as the inner error, which prevents failover: a daemon that
     /// still offers the old version has missed the upgrade, and its chain pays nothing.
-    async fn request_from(
+    async fn fetch_from(
         &self,
         daemon: Daemon,
         highest_tip: u64,
-    ) -> Result<Result<Offer, TemplateError>, ChainError> {
+    ) -> Result<Result<FetchedTemplate, TemplateError>, ChainError> {
         let error = |failure| ChainError {
             endpoint: format!("daemon {}", daemon.name()),
             method: "get_block_template",
             failure,
         };
-        let request = daemon.block_template(&self.pool_address);
-        let template = match timeout(REQUEST_TIMEOUT, request).await {
+        let fetch = daemon.block_template(&self.pool_address);
+        let template = match timeout(REQUEST_TIMEOUT, fetch).await {
             Ok(Ok(template)) => template,
             Ok(Err(ChainError {
                 failure: Failure::Template(fork @ TemplateError::UnsupportedFork { .. }),
@@ -151,7 +151,7 @@ impl Templates {
             return Err(error(Failure::Template(layout)));
         }
         let base_reward_atomic = self.base_reward(&daemon, &template).await;
-        Ok(Ok(Offer { template, base_reward_atomic }))
+        Ok(Ok(FetchedTemplate { template, base_reward_atomic }))
     }
 
     /// Returns the reward excluding fees, which a template does not report separately. If they were
@@ -164,8 +164,8 @@ impl Templates {
         if self.network != Network::Mainnet {
             // A daemon with `--restricted-rpc` rejects this call, in which case the lower bound is
             // used.
-            let request = daemon.coinbase_sum(template.height - 1, 1);
-            if let Ok(Ok(parent)) = timeout(REQUEST_TIMEOUT, request).await {
+            let fetch = daemon.coinbase_sum(template.height - 1, 1);
+            if let Ok(Ok(parent)) = timeout(REQUEST_TIMEOUT, fetch).await {
                 let parent = u64::try_from(parent.emission_atomic).unwrap_or(0);
                 emission = emission.max(parent - (parent >> EMISSION_SPEED));
             }

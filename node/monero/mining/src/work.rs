@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn works_differ_by_node_epoch_number_and_nonce_but_not_by_their_claim() {
+    fn fingerprint_depends_on_nonces_but_not_claimed_hash() {
         let mut fingerprints = HashSet::new();
         for (node_id, epoch) in [(1, 1), (1, 2), (2, 1), (1 << 32, 1)] {
             for number in 0..50 {

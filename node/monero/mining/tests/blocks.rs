@@ -4,12 +4,12 @@ use raftpool_ledger::cluster;
 use raftpool_ledger::view::LedgerView;
 
 use crate::fakes::BASE_REWARD;
-use crate::harness::{Pool, assert_rejected, until};
+use crate::harness::{Pool, assert_rejected, wait_until};
 
 const SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
 
 #[tokio::test]
-async fn a_block_reaches_every_daemon_despite_failures_and_is_recorded_under_its_id() {
+async fn block_is_retried_on_all_daemons_and_recorded_by_id() {
     let pool = Pool::start().await;
     pool.grow(|chain| {
         chain.difficulty = 4;
@@ -21,7 +21,7 @@ async fn a_block_reaches_every_daemon_despite_failures_and_is_recorded_under_its
     let (mut blob, share) = (miner.job().blob.clone(), miner.find_share().await.unwrap());
     miner.submit(&share).await.unwrap();
     // The next job is published without a poll.
-    until(|| pool.feed.template().unwrap().height == 3).await;
+    wait_until(|| pool.feed.template().unwrap().height == 3).await;
     assert_eq!(pool.metric(SUBMISSIONS, "failed"), 2);
     assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 1);
     blob[39..43].copy_from_slice(&share.nonce);
@@ -37,7 +37,7 @@ async fn a_block_reaches_every_daemon_despite_failures_and_is_recorded_under_its
 }
 
 #[tokio::test]
-async fn a_sibling_of_the_new_tip_is_submitted_but_an_older_block_is_stale() {
+async fn sibling_of_tip_is_submitted_and_older_block_is_stale() {
     let pool = Pool::start().await;
     pool.grow(|chain| chain.difficulty = 4).await;
     let mut miner = pool.connect(4).await.unwrap();
@@ -45,7 +45,7 @@ async fn a_sibling_of_the_new_tip_is_submitted_but_an_older_block_is_stale() {
     let older = miner.find_share().await.unwrap();
     pool.grow(|_| {}).await;
     miner.submit(&sibling).await.unwrap();
-    until(|| pool.metric(SUBMISSIONS, "not_in_main_chain") == 1).await;
+    wait_until(|| pool.metric(SUBMISSIONS, "not_in_main_chain") == 1).await;
     assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 0);
     pool.grow(|_| {}).await;
     assert_rejected(miner.submit(&older).await, "stale share");
@@ -67,21 +67,21 @@ async fn with_rejected_block(rejections: u32) -> Pool {
 }
 
 #[tokio::test]
-async fn a_rejected_block_is_submitted_again_while_the_tip_is_unchanged() {
+async fn rejected_block_is_retried_while_tip_is_unchanged() {
     let pool = with_rejected_block(2).await;
     let count = |outcome| pool.metric(SUBMISSIONS, outcome);
-    until(|| count("accepted") + count("refused") == 1).await;
+    wait_until(|| count("accepted") + count("refused") == 1).await;
     assert_eq!((count("refused_for_now"), count("accepted")), (2, 1));
     assert_eq!(pool.daemons[0].chain.lock().ids.len(), 3);
 }
 
 #[tokio::test]
-async fn a_rejected_block_is_given_up_when_the_tip_changes() {
+async fn block_retries_stop_when_tip_changes() {
     let pool = with_rejected_block(u32::MAX).await;
     let count = |outcome| pool.metric(SUBMISSIONS, outcome);
-    until(|| count("refused_for_now") >= 2).await;
+    wait_until(|| count("refused_for_now") >= 2).await;
     assert_eq!(count("refused"), 0);
     pool.grow(|_| {}).await;
-    until(|| count("refused") == 1).await;
+    wait_until(|| count("refused") == 1).await;
     assert_eq!(count("accepted"), 0);
 }

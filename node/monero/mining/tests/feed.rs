@@ -1,11 +1,11 @@
 //! Tests for publishing and withdrawing jobs.
 
 use raftpool_monero_chain::TemplateError;
-use raftpool_monero_mining::Condition;
+use raftpool_monero_mining::FeedStatus;
 use raftpool_monero_mining::miner::{Miner, MinerError};
 
 use crate::fakes::BASE_REWARD;
-use crate::harness::{Pool, assert_rejected, skip, until};
+use crate::harness::{Pool, advance_clock, assert_rejected, wait_until};
 
 const STOPPED: &str = "raftpool_monero_jobs_stopped";
 
@@ -24,17 +24,17 @@ async fn assert_stopped(pool: &Pool, mut miner: Miner, label: &str, reason: &str
 }
 
 async fn assert_recovered(pool: &Pool, label: &str) {
-    until(|| pool.feed.condition().is_mining()).await;
+    wait_until(|| pool.feed.status().is_mining()).await;
     assert_eq!(pool.metric(STOPPED, label), 0);
     pool.connect(4).await.unwrap();
 }
 
 async fn skip_until_stopped(pool: &Pool) {
     for _ in 0..20 {
-        if !pool.feed.condition().is_mining() {
+        if !pool.feed.status().is_mining() {
             return;
         }
-        skip(5).await;
+        advance_clock(5).await;
         // Lets the timers that are now due fire.
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
@@ -42,21 +42,21 @@ async fn skip_until_stopped(pool: &Pool) {
 }
 
 #[tokio::test]
-async fn a_fork_stops_jobs_although_an_outdated_daemon_offers_the_old_version() {
+async fn fork_stops_jobs_despite_outdated_daemon() {
     let pool = Pool::start().await;
     let miner = pool.connect(4).await.unwrap();
     pool.daemons[0].chain.lock().major_version = 17;
     pool.change(|chain| chain.grow()).await;
     assert_stopped(&pool, miner, "unsupported_fork", "does not support").await;
     let fork = TemplateError::UnsupportedFork { major_version: 17 };
-    assert_eq!(pool.feed.condition(), Condition::Unsupported(fork));
+    assert_eq!(pool.feed.status(), FeedStatus::Unsupported(fork));
     pool.change(|chain| chain.major_version = 16).await;
     assert_recovered(&pool, "unsupported_fork").await;
     assert!(include_str!("../../../../ops/prometheus/raftpool.rules.yml").contains(STOPPED));
 }
 
 #[tokio::test]
-async fn an_unknown_layout_stops_jobs_once_no_daemon_has_a_known_one() {
+async fn jobs_stop_when_all_daemons_have_unknown_layout() {
     let pool = Pool::start().await;
     let miner = pool.connect(4).await.unwrap();
     pool.daemons[0].chain.lock().has_longer_hashing_blob = true;
@@ -69,7 +69,7 @@ async fn an_unknown_layout_stops_jobs_once_no_daemon_has_a_known_one() {
 }
 
 #[tokio::test]
-async fn jobs_outlast_a_short_outage_of_all_daemons_but_not_a_long_one() {
+async fn jobs_stop_only_after_long_daemon_outage() {
     let pool = Pool::start().await;
     let mut miner = pool.connect(4).await.unwrap();
     pool.change(|chain| chain.is_down = true).await;
@@ -94,14 +94,14 @@ async fn jobs_stop_while_shares_cannot_be_verified() {
 }
 
 #[tokio::test]
-async fn a_job_is_refreshed_for_new_fees_but_never_from_a_daemon_that_is_behind() {
+async fn job_refreshes_for_new_fees_but_not_from_lagging_daemon() {
     let pool = Pool::start_with(|config, _| config.job_refresh_ms = 20).await;
     pool.change(|chain| chain.fees = 7).await;
-    until(|| pool.feed.template().unwrap().reward_atomic == BASE_REWARD + 7).await;
+    wait_until(|| pool.feed.template().unwrap().reward_atomic == BASE_REWARD + 7).await;
     pool.daemons[1].chain.lock().grow();
     pool.set.poll().await;
-    until(|| pool.feed.template().unwrap().height == 2).await;
+    wait_until(|| pool.feed.template().unwrap().height == 2).await;
     pool.daemons[1].chain.lock().is_down = true;
-    until(|| pool.feed.template_age().unwrap().as_millis() > 100).await;
+    wait_until(|| pool.feed.template_age().unwrap().as_millis() > 100).await;
     assert_eq!(pool.feed.template().unwrap().height, 2);
 }

@@ -5,7 +5,7 @@ mod engine;
 #[path = "../../../xelis/mining/tests/fuzz/mutate.rs"]
 mod mutate;
 
-use crate::harness::{CONVERSATIONS, lines_of};
+use crate::harness::{CONVERSATIONS, parse_conversation};
 
 /// Requests missing from the recordings, and regression inputs.
 const CORPUS: [&str; 3] = [
@@ -16,7 +16,7 @@ const CORPUS: [&str; 3] = [
 
 #[test]
 fn monero_request() {
-    let recorded = CONVERSATIONS.into_iter().flat_map(lines_of);
+    let recorded = CONVERSATIONS.into_iter().flat_map(parse_conversation);
     let recorded = recorded.map(|(_, line)| line.to_string());
     let corpus = recorded.chain(CORPUS.map(str::to_owned));
     engine::fuzz(

@@ -15,8 +15,8 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
-use raftpool_monero_mining::{Feed, Hasher, MoneroParts, default_config, start};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, default_config, start};
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -34,26 +34,26 @@ const NOW_MS: u64 = 1_700_000_000_000;
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// Returns each line of a conversation and whether the miner sent it.
-pub fn lines_of(conversation: &str) -> Vec<(bool, Value)> {
+pub fn parse_conversation(conversation: &str) -> Vec<(bool, Value)> {
     let entries = conversation.lines();
     let entries = entries.map(|entry| serde_json::from_str::<Value>(entry).unwrap());
     entries.map(|entry| (entry["from"] == "miner", entry["line"].clone())).collect()
 }
 
-pub fn bytes_of(text: &Value) -> Vec<u8> {
+pub fn decode_hex(text: &Value) -> Vec<u8> {
     hex::decode(text.as_str().unwrap()).unwrap()
 }
 
-pub async fn until(mut condition: impl FnMut() -> bool) {
-    let begun = Instant::now();
+pub async fn wait_until(mut condition: impl FnMut() -> bool) {
+    let started = Instant::now();
     while !condition() {
-        assert!(begun.elapsed() < DEADLINE, "timed out");
+        assert!(started.elapsed() < DEADLINE, "timed out");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
 
 /// Advances the tokio clock. Verifier threads are not affected.
-pub async fn skip(seconds: u64) {
+pub async fn advance_clock(seconds: u64) {
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(seconds)).await;
     tokio::time::resume();
@@ -67,9 +67,9 @@ pub fn assert_rejected<T>(result: Result<T, MinerError>, expected: &str) {
     }
 }
 
-struct Still;
+struct FixedClock;
 
-impl Clock for Still {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         NOW_MS
     }
@@ -92,7 +92,7 @@ impl Pool {
     }
 
     /// Starts the pool and waits for its first job.
-    pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroParts)) -> Self {
+    pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroDeps)) -> Self {
         let memory = Arc::new(MemoryCluster::new());
         let monero = add_coin(coin().to_definition(), sample_coin_settings());
         let settings = change_settings(sample_settings());
@@ -100,7 +100,7 @@ impl Pool {
             let committed = memory.propose_now(compose("test", NOW_MS, body));
             assert_eq!(committed.unwrap().outcome, Outcome::Done);
         }
-        let cluster = CoinCluster::of(memory.clone(), coin().params.id);
+        let cluster = CoinCluster::wrap(memory.clone(), coin().params.id);
         let daemons = [FakeDaemon::new("first"), FakeDaemon::new("second")];
         let members = daemons.iter().map(|fake| Daemon::new(fake.clone()));
         let set = DaemonSet::new(Network::Regtest, members.collect());
@@ -110,7 +110,7 @@ impl Pool {
             job_refresh_ms: 600_000,
             ..default_config(vec![([127, 0, 0, 1], 0).into()])
         };
-        let mut monero = MoneroParts {
+        let mut monero = MoneroDeps {
             daemons: set.clone(),
             hasher: hasher.clone(),
             pool_address: Address::parse(POOL, Network::Regtest).unwrap(),
@@ -118,15 +118,15 @@ impl Pool {
             reconnect_to: None,
         };
         change(&mut config, &mut monero);
-        let parts = StratumParts {
+        let parts = StratumDeps {
             cluster: cluster.clone(),
-            clock: Arc::new(Still),
+            clock: Arc::new(FixedClock),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch: 1 },
         };
         let (server, feed) = start(config, parts, monero).await.unwrap();
         set.poll().await;
-        until(|| feed.condition().is_mining()).await;
+        wait_until(|| feed.status().is_mining()).await;
         Self { server, feed, memory, cluster, daemons, set, hasher, registry }
     }
 
@@ -157,7 +157,7 @@ impl Pool {
         })
         .await;
         let height = self.daemons[0].chain.lock().ids.len() as u64;
-        until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
+        wait_until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
     }
 
     /// Returns the number of shares credited to one of `MINER`'s workers.

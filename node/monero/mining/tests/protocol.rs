@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::harness::{CONVERSATIONS, MINER, POOL, Pool, assert_error, bytes_of, lines_of};
+use crate::harness::{
+    CONVERSATIONS, MINER, POOL, Pool, assert_error, decode_hex, parse_conversation,
+};
 
 /// An integrated address of `POOL`.
 const INTEGRATED: &str = "4GsSmqv2sam8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7fz3PSfL2A4nGPVXRSS";
@@ -20,8 +22,8 @@ fn compare_job(ours: &Value, recorded: &Value, ids: &mut HashMap<String, Value>)
     assert_eq!(ours["algo"], recorded["algo"]);
     assert_eq!(ours["seed_hash"], recorded["seed_hash"]);
     assert_eq!(ours["target"], "b81e85eb51b81e05");
-    let blob = bytes_of(&ours["blob"]);
-    assert_eq!(blob.len(), bytes_of(&recorded["blob"]).len());
+    let blob = decode_hex(&ours["blob"]);
+    assert_eq!(blob.len(), decode_hex(&recorded["blob"]).len());
     // With a nonzero nonce XMRig would leave the last byte fixed, and a proxy could not split the
     // nonce space.
     assert_eq!(blob[39..43], [0; 4]);
@@ -39,16 +41,16 @@ async fn xmrigs_recorded_conversations_are_replayed() {
         .await;
         let mut socket = pool.socket().await;
         let (mut ids, mut response) = (HashMap::<String, Value>::new(), Value::Null);
-        for (is_miners, mut line) in lines_of(conversation) {
+        for (is_from_miner, mut line) in parse_conversation(conversation) {
             if line["method"] == "submit" {
                 let params = &mut line["params"];
-                let (nonce, hash) = (bytes_of(&params["nonce"]), bytes_of(&params["result"]));
+                let (nonce, hash) = (decode_hex(&params["nonce"]), decode_hex(&params["result"]));
                 let hash = hash.try_into().unwrap();
                 pool.hasher.0.lock().recorded.insert(nonce, hash);
                 let job_id = ids[&params["job_id"].to_string()].clone();
                 params["job_id"] = job_id;
             }
-            if is_miners {
+            if is_from_miner {
                 response = socket.request(&line.to_string()).await;
             } else if line["method"] == "job" {
                 pool.grow(|_| {}).await;
@@ -70,7 +72,7 @@ async fn xmrigs_recorded_conversations_are_replayed() {
 }
 
 #[tokio::test]
-async fn a_rejected_login_names_its_cause_and_ends_the_connection() {
+async fn rejected_login_reports_cause_and_disconnects() {
     let pool = Pool::start().await;
     let xelis = "xel:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
     for (params, expected) in [
@@ -109,7 +111,7 @@ async fn an_integrated_address_of_another_wallet_can_mine() {
 }
 
 #[tokio::test]
-async fn bad_requests_get_clear_errors_and_too_many_malformed_lines_end_the_connection() {
+async fn bad_requests_get_errors_and_malformed_lines_disconnect() {
     let pool = Pool::start().await;
     let mut socket = pool.socket().await;
     let subscribe = socket.call("mining.subscribe", json!(["miner"])).await;
@@ -139,7 +141,7 @@ async fn bad_requests_get_clear_errors_and_too_many_malformed_lines_end_the_conn
 }
 
 #[tokio::test]
-async fn no_job_is_repeated_and_a_forgotten_one_is_stale() {
+async fn jobs_are_unique_and_evicted_job_is_stale() {
     let pool = Pool::start().await;
     let mut socket = pool.socket().await;
     let mut jobs = Vec::new();
@@ -165,7 +167,7 @@ async fn a_drain_redirects_miners_only_to_a_configured_address() {
         let pool = Pool::start_with(|_, monero| monero.reconnect_to = target).await;
         let mut socket = pool.socket().await;
         socket.call("login", json!({"login": MINER})).await;
-        pool.server.exit().let_go(Duration::ZERO).await;
+        pool.server.drain_handle().disconnect_all(Duration::ZERO).await;
         if is_redirected {
             let message = socket.read().await;
             assert_eq!(message["method"], "client.reconnect");

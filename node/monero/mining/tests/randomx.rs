@@ -10,7 +10,7 @@ use raftpool_monero_mining::Hasher;
 use raftpool_monero_mining::miner::Miner;
 use raftpool_randomx::{Algorithm, HasherPool, Launcher, Mode, Settings};
 
-use crate::harness::{CONVERSATIONS, MINER, Pool, assert_rejected, bytes_of, lines_of};
+use crate::harness::{CONVERSATIONS, MINER, Pool, assert_rejected, decode_hex, parse_conversation};
 
 /// Creates a hasher whose service runs on a thread of this process.
 fn hasher(directory: &std::path::Path) -> Arc<dyn Hasher> {
@@ -23,18 +23,18 @@ fn hasher(directory: &std::path::Path) -> Arc<dyn Hasher> {
 }
 
 #[tokio::test]
-async fn randomx_confirms_xmrigs_recorded_shares_and_those_of_the_miner() {
+async fn randomx_verifies_recorded_and_mined_shares() {
     let directory = tempfile::tempdir().unwrap();
     let hasher = hasher(directory.path());
     for conversation in CONVERSATIONS {
-        let lines = lines_of(conversation);
+        let lines = parse_conversation(conversation);
         let (job, share) = (&lines[1].1["result"]["job"], &lines[2].1["params"]);
-        let seed: [u8; 32] = bytes_of(&job["seed_hash"]).try_into().unwrap();
-        let mut blob = bytes_of(&job["blob"]);
-        blob[39..43].copy_from_slice(&bytes_of(&share["nonce"]));
+        let seed: [u8; 32] = decode_hex(&job["seed_hash"]).try_into().unwrap();
+        let mut blob = decode_hex(&job["blob"]);
+        blob[39..43].copy_from_slice(&decode_hex(&share["nonce"]));
         hasher.set_seed(seed);
         let hash = hasher.hash(Algorithm::RandomXV1, &seed, &blob).unwrap();
-        assert_eq!(hash.to_vec(), bytes_of(&share["result"]));
+        assert_eq!(hash.to_vec(), decode_hex(&share["result"]));
         assert!(Difficulty::new(50).unwrap().is_met_by(&hash));
     }
 

@@ -11,7 +11,7 @@ use crate::fakes::{BASE_REWARD, FakeHasher};
 use crate::harness::{MINER, Pool, assert_rejected};
 
 #[tokio::test]
-async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
+async fn share_is_credited_once_across_claims_and_connections() {
     let pool = Pool::start().await;
     let mut miner = pool.connect(4).await.unwrap();
     let share = miner.find_share().await.unwrap();
@@ -30,7 +30,7 @@ async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
 }
 
 #[tokio::test]
-async fn a_new_difficulty_comes_with_new_work_and_the_old_job_keeps_its_own() {
+async fn retarget_issues_new_work_and_old_job_keeps_difficulty() {
     let pool = Pool::start_with(|config, _| config.starting_difficulty = 1).await;
     let hasher = std::sync::Arc::new(FakeHasher::default());
     let miner = Miner::connect(pool.address(), MINER, Some(hasher)).await;
@@ -53,7 +53,7 @@ async fn a_new_difficulty_comes_with_new_work_and_the_old_job_keeps_its_own() {
 }
 
 #[tokio::test]
-async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
+async fn low_difficulty_share_is_rejected_for_any_claimed_hash() {
     let pool = Pool::start().await;
     let mut miner = pool.connect(1_000_000_000).await.unwrap();
     for (nonce, result, expected) in [
@@ -68,7 +68,7 @@ async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
 }
 
 #[tokio::test]
-async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
+async fn late_share_is_credited_during_grace_across_seed_change() {
     hide_stalls();
     let pool = Pool::start().await;
     pool.grow(|chain| chain.next_seed = Some([9; 32])).await;
@@ -86,7 +86,7 @@ async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
 }
 
 #[tokio::test]
-async fn a_failure_of_the_hasher_is_not_the_miners_fault() {
+async fn hasher_failure_does_not_count_against_miner() {
     let pool = Pool::start_with(|config, _| config.bans.shares_min = 1).await;
     let mut miner = pool.connect(4).await.unwrap();
     let share = miner.find_share().await.unwrap();
@@ -105,7 +105,7 @@ async fn a_failure_of_the_hasher_is_not_the_miners_fault() {
 }
 
 #[tokio::test]
-async fn without_a_quorum_no_share_is_accepted_and_jobs_go_on() {
+async fn without_quorum_shares_are_rejected_and_jobs_continue() {
     let pool = Pool::start_with(|config, _| config.no_quorum_wait_ms = 100).await;
     let mut miner = pool.connect(4).await.unwrap();
     pool.memory.fail_next(10_000, Fault::NotAccepted);
@@ -116,7 +116,7 @@ async fn without_a_quorum_no_share_is_accepted_and_jobs_go_on() {
 }
 
 #[tokio::test]
-async fn the_ledger_gets_the_reward_without_fees() {
+async fn share_reward_excludes_fees() {
     let pool = Pool::start().await;
     for (fees, is_restricted, expected) in [
         (0, true, BASE_REWARD),

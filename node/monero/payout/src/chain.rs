@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use raftpool_coin::payout::{
-    self, Answer, DaemonError, Input, OutputSource, PayoutChain, Slots, SyncStatus,
+    self, DaemonError, Input, OutputSource, PayoutChain, Slots, SubmitStatus, SyncStatus,
 };
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinParams;
@@ -18,12 +18,12 @@ use crate::rules;
 
 /// Maximum block fees accepted from a single daemon: 1 XMR. A full block has about 0.01 XMR of
 /// fees. Above the limit, an operator can confirm the block.
-const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 1_000_000_000_000;
+const UNVERIFIED_FEES_MAX_ATOMIC: u64 = 1_000_000_000_000;
 
 pub(crate) struct MoneroChain(pub(crate) Arc<Pool>);
 
 impl MoneroChain {
-    fn adapt(&self, only: Option<Daemon>) -> Arc<dyn payout::Daemon> {
+    fn payout_daemon(&self, only: Option<Daemon>) -> Arc<dyn payout::Daemon> {
         let pool = self.0.clone();
         Arc::new(MoneroDaemon { pool, only })
     }
@@ -54,7 +54,7 @@ impl PayoutChain for MoneroChain {
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
-        FEES_OF_ONE_DAEMON_MAX_ATOMIC
+        UNVERIFIED_FEES_MAX_ATOMIC
     }
 
     fn slots(&self) -> Slots<'_> {
@@ -62,18 +62,18 @@ impl PayoutChain for MoneroChain {
     }
 
     fn daemons(&self) -> Arc<dyn payout::Daemon> {
-        self.adapt(None)
+        self.payout_daemon(None)
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn payout::Daemon>> {
+    fn trusted_daemons(&self) -> Vec<Arc<dyn payout::Daemon>> {
         let healthy = self.0.daemons.healthy().into_iter();
-        healthy.map(|(daemon, _)| self.adapt(Some(daemon))).collect()
+        healthy.map(|(daemon, _)| self.payout_daemon(Some(daemon))).collect()
     }
 
     /// Orphaning a block requires this node's own daemons and, in a cluster, confirmation by a
     /// second daemon. The daemons of an offline node leave the set, so their absence shows only in
     /// the count.
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
         let members = self.0.daemons.statuses();
         let mut missing: Vec<_> = members
             .iter()
@@ -95,7 +95,7 @@ impl PayoutChain for MoneroChain {
     /// A daemon that lags or has no peers is unhealthy and is not queried.
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
         Box::pin(async move {
-            let info = self.adapt(None).info().await?;
+            let info = self.payout_daemon(None).info().await?;
             Ok(SyncStatus {
                 our_topoheight: info.tip.topoheight,
                 best_topoheight: None,
@@ -104,21 +104,28 @@ impl PayoutChain for MoneroChain {
         })
     }
 
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         Box::pin(async move {
             let outcome = self.0.daemons.send_raw_transaction(tx).await.outcome();
             Ok(match outcome {
-                Ok(SendOutcome::Accepted) => (Answer::Taken, "accepted".to_owned()),
-                Ok(SendOutcome::AlreadyKnown) => (Answer::Taken, "already known".to_owned()),
-                Ok(SendOutcome::DoubleSpend) => (Answer::SlotContested, "double spend".to_owned()),
+                Ok(SendOutcome::Accepted) => (SubmitStatus::Accepted, "accepted".to_owned()),
+                Ok(SendOutcome::AlreadyKnown) => {
+                    (SubmitStatus::Accepted, "already known".to_owned())
+                }
+                Ok(SendOutcome::DoubleSpend) => {
+                    (SubmitStatus::SlotContested, "double spend".to_owned())
+                }
                 Ok(SendOutcome::Rejected(flags)) if flags.is_empty() => {
-                    (Answer::Refused, "rejected without a reason".to_owned())
+                    (SubmitStatus::Rejected, "rejected without a reason".to_owned())
                 }
                 Ok(SendOutcome::Rejected(flags)) => {
-                    (Answer::Refused, format!("rejected: {flags:?}"))
+                    (SubmitStatus::Rejected, format!("rejected: {flags:?}"))
                 }
                 Err(error) if error.may_have_executed() => return Err(daemon_error(error)),
-                Err(error) => (Answer::TryLater, format!("try later: {error}")),
+                Err(error) => (SubmitStatus::TryLater, format!("try later: {error}")),
             })
         })
     }
@@ -147,8 +154,8 @@ impl PayoutChain for MoneroChain {
         parsed.map(drop).map_err(|error| error.to_string())
     }
 
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
-        rules::fitting(payees, self.0.network)
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
+        rules::payees_per_transaction(payees, self.0.network)
     }
 }
 

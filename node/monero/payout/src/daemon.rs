@@ -39,7 +39,7 @@ impl MoneroDaemon {
     }
 
     /// Determines the recipient and the fees of each main-chain block.
-    async fn describe(
+    async fn to_chain_blocks(
         &self,
         daemon: &Daemon,
         key: &ViewKey,
@@ -66,7 +66,7 @@ impl MoneroDaemon {
                 _ if header.transaction_count == 0 => 0,
                 _ => daemon.block_fees_atomic(header.hash).await?,
             };
-            blocks.push(convert(&header, miner, fees_atomic));
+            blocks.push(to_chain_block(&header, miner, fees_atomic));
         }
         Ok(blocks)
     }
@@ -100,8 +100,8 @@ impl payout::Daemon for MoneroDaemon {
             let height = self.recorded_height(hash)?;
             let key = self.pool.any_view_key().await?;
             let query = |daemon: Daemon| async move {
-                let header = main_header(&daemon, Hash(hash), height).await?;
-                self.describe(&daemon, key, Vec::from_iter(header)).await
+                let header = main_chain_header(&daemon, Hash(hash), height).await?;
+                self.to_chain_blocks(&daemon, key, Vec::from_iter(header)).await
             };
             Ok(self.query(query).await?.pop())
         })
@@ -121,7 +121,7 @@ impl payout::Daemon for MoneroDaemon {
                     headers.extend(daemon.headers(next..=end).await?);
                     next = end.saturating_add(1);
                 }
-                self.describe(&daemon, key, headers).await
+                self.to_chain_blocks(&daemon, key, headers).await
             };
             self.query(query).await
         })
@@ -146,7 +146,7 @@ impl payout::Daemon for MoneroDaemon {
 /// The daemon reports an unknown ID as an internal error. The block is therefore considered missing
 /// only if the main chain also has a different block, or none, at the height recorded in the
 /// ledger.
-async fn main_header(
+async fn main_chain_header(
     daemon: &Daemon,
     id: Hash,
     recorded_height: Option<u64>,
@@ -176,7 +176,7 @@ async fn execution(daemon: &Daemon, id: Hash) -> Result<Option<Execution>, Chain
     }
 }
 
-fn convert(header: &BlockHeader, miner: String, fees_atomic: u64) -> ChainBlock {
+fn to_chain_block(header: &BlockHeader, miner: String, fees_atomic: u64) -> ChainBlock {
     let difficulty = header.difficulty.get().to_be_bytes().into_iter();
     let total_fees_atomic = fees_atomic.min(header.reward_atomic);
     ChainBlock {

@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn transfers_to_the_pool_are_change_and_incomplete_destinations_are_ignored() {
+    fn own_transfers_are_change_and_partial_destinations_are_ignored() {
         let addresses = [address(0), integrated_address(&address(0), 7), address(1)];
         let [pool, integrated, miner] = addresses.each_ref().map(Address::as_str);
         assert_eq!(sent(5, &[(miner, 5)]), (5, vec![5]));

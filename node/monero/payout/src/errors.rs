@@ -15,7 +15,7 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
             _ => WalletErrorKind::Other,
         },
     };
-    let message = match signing_obstacle(&error) {
+    let message = match signing_blocker(&error) {
         Some((cause, remedy)) => format!("{} {cause}: {remedy}", error.endpoint),
         None => error.to_string(),
     };
@@ -23,7 +23,7 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
 }
 
 /// Returns the cause and the remedy if the error means that the wallet can never sign a payout.
-pub fn signing_obstacle(error: &ChainError) -> Option<(&'static str, &'static str)> {
+pub fn signing_blocker(error: &ChainError) -> Option<(&'static str, &'static str)> {
     match error.code()? {
         code::DENIED => Some((
             "runs with --restricted-rpc and cannot sign payouts",

@@ -39,14 +39,14 @@ impl KeyImageCache {
         &self,
         daemons: &DaemonSet,
         cluster: &dyn Cluster,
-        wanted: &[KeyImage],
+        requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
-        if wanted.is_empty() {
+        if requested.is_empty() {
             return Ok(Vec::new());
         }
         let query = |daemon: Daemon| async move {
             let mut state = self.0.lock().await;
-            state.statuses(&daemon, cluster, wanted).await
+            state.statuses(&daemon, cluster, requested).await
         };
         daemons.query(query).await
     }
@@ -57,21 +57,21 @@ impl State {
         &mut self,
         daemon: &Daemon,
         cluster: &dyn Cluster,
-        wanted: &[KeyImage],
+        requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         let (name, tip) = (daemon.name(), daemon.info().await?.tip_hash);
         if let Some((_, response)) = self.responses.get(name).filter(|(at, _)| *at == tip) {
             let known = response.as_ref().map_err(Clone::clone)?;
-            let found = wanted.iter().map(|it| known.get(it).copied());
+            let found = requested.iter().map(|it| known.get(it).copied());
             if let Some(statuses) = found.collect() {
                 return Ok(statuses);
             }
         }
         let mut others = &self.unspent | &anchors(cluster);
-        for key_image in wanted {
+        for key_image in requested {
             others.remove(key_image);
         }
-        let batch = Vec::from_iter(wanted.iter().copied().chain(others));
+        let batch = Vec::from_iter(requested.iter().copied().chain(others));
         // This entry remains if the caller is cancelled.
         let unfinished = (tip, Err(no_response(daemon)));
         self.responses.insert(name.to_owned(), unfinished);
@@ -88,7 +88,7 @@ impl State {
         if daemon.info().await?.tip_hash == tip {
             self.responses.insert(name.to_owned(), (tip, Ok(all)));
         }
-        statuses.truncate(wanted.len());
+        statuses.truncate(requested.len());
         Ok(statuses)
     }
 }

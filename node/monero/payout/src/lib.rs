@@ -45,11 +45,11 @@ use raftpool_monero_chain::{Address, DaemonSet, Network};
 
 use crate::chain::MoneroChain;
 use crate::key_images::KeyImageCache;
-use crate::link::Link;
+use crate::link::WalletLink;
 use crate::pool::Pool;
 use crate::wallet::MoneroWallet;
 
-pub use errors::signing_obstacle;
+pub use errors::signing_blocker;
 pub use link::WalletPeers;
 pub use local::LocalWallet;
 pub use raftpool_monero_chain::ViewKey;
@@ -94,7 +94,7 @@ impl MoneroPayouts {
             network: self.network,
             address: self.pool_address,
             cluster: self.cluster,
-            wallet: self.wallet.map(Link::Local),
+            wallet: self.wallet.map(WalletLink::Local),
             peers: self.peers,
             view_key: self.view_key.map_or_else(OnceLock::new, OnceLock::from),
             fee_priority: self.fee_priority,
@@ -102,16 +102,16 @@ impl MoneroPayouts {
         });
         PayoutCoin {
             chain: Arc::new(MoneroChain(pool.clone())),
-            wallet: pool.wallet.clone().map(|link| adapt(&pool, link)),
+            wallet: pool.wallet.clone().map(|link| payout_wallet(&pool, link)),
             peer_wallets: Arc::new(move || {
                 let links = pool.peer_links().into_iter();
-                links.map(|link| adapt(&pool, link)).collect()
+                links.map(|link| payout_wallet(&pool, link)).collect()
             }),
         }
     }
 }
 
-fn adapt(pool: &Arc<Pool>, link: Link) -> Arc<dyn Wallet> {
+fn payout_wallet(pool: &Arc<Pool>, link: WalletLink) -> Arc<dyn Wallet> {
     let pool = pool.clone();
     Arc::new(MoneroWallet { pool, link })
 }

@@ -25,7 +25,7 @@ pub trait WalletPeers: Send + Sync + 'static {
     fn other_members(&self) -> Vec<u64>;
 
     /// Sends a request and waits up to `timeout` for the response.
-    fn ask(
+    fn request(
         &self,
         node_id: u64,
         request: Vec<u8>,
@@ -57,15 +57,15 @@ pub(crate) enum Call {
     /// Returns `()`.
     Thaw,
     /// Returns [`BuiltTransaction`].
-    Build(Order),
+    Build(BuildOrder),
     /// Returns `()`. Builds an order that is not in the ledger and discards the transaction. Not
     /// supported by release 0.3.0.
-    Probe(Order),
+    Probe(BuildOrder),
 }
 
 /// The fields of a payout that are needed for signing, plus the fee priority.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Order {
+pub(crate) struct BuildOrder {
     pub(crate) payout_id: u64,
     pub(crate) transfers: Vec<(String, u64)>,
     /// The first is the anchor.
@@ -77,8 +77,8 @@ pub(crate) struct Order {
     pub(crate) priority: Priority,
 }
 
-impl Order {
-    pub(crate) fn of(payout: &Payout, priority: Priority) -> Self {
+impl BuildOrder {
+    pub(crate) fn from_payout(payout: &Payout, priority: Priority) -> Self {
         let payees = payout.payees.iter();
         Self {
             payout_id: payout.id,
@@ -103,7 +103,7 @@ impl Order {
 
 /// A signed transaction that has not been verified. `blob` and `key` are hex-encoded.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Built {
+pub(crate) struct BuiltTransaction {
     pub(crate) id: Hash,
     pub(crate) blob: String,
     pub(crate) key: String,
@@ -133,12 +133,12 @@ enum Kind {
 
 /// A handle to the local wallet or a peer's.
 #[derive(Clone)]
-pub(crate) enum Link {
+pub(crate) enum WalletLink {
     Local(LocalWallet),
     Peer(u64, Arc<dyn WalletPeers>),
 }
 
-impl Link {
+impl WalletLink {
     pub(crate) fn name(&self) -> String {
         match self {
             Self::Local(wallet) => wallet.name(),
@@ -156,7 +156,7 @@ impl Link {
                     _ => (READ_TIMEOUT, WalletErrorKind::Unreachable),
                 };
                 let request = serde_json::to_vec(&call).map_err(unavailable)?;
-                let response = peers.ask(*node_id, request, timeout).await;
+                let response = peers.request(*node_id, request, timeout).await;
                 let response = response.map_err(|error| WalletError {
                     kind,
                     message: format!("{}: {error}", self.name()),

@@ -12,21 +12,21 @@ use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
 use crate::errors::wallet_error;
-use crate::link::{Built, Call, Order};
+use crate::link::{BuildOrder, BuiltTransaction, Call};
 use crate::rules::own_transfer_atomic;
 
 /// A pool wallet used only by this process. Clones share the lock that serializes builds.
 #[derive(Debug, Clone)]
 pub struct LocalWallet {
     client: Wallet,
-    flags: Arc<Mutex<()>>,
+    build_lock: Arc<Mutex<()>>,
 }
 
 impl LocalWallet {
     /// Call only once per wallet, so that all users share one lock.
     pub fn new(client: Wallet) -> Self {
-        let flags = Arc::default();
-        Self { client, flags }
+        let build_lock = Arc::default();
+        Self { client, build_lock }
     }
 
     pub(crate) fn name(&self) -> String {
@@ -58,17 +58,19 @@ impl LocalWallet {
                 json!(all)
             }),
             Call::Transfers(at) => client.transfers(at..=at).await.map(|all| json!(all)),
-            Call::Thaw => return self.exclusively(None).await,
-            Call::Build(order) => return self.exclusively(Some(order)).await,
-            Call::Probe(order) => return self.exclusively(Some(order)).await.map(|_| Value::Null),
+            Call::Thaw => return self.build_and_thaw(None).await,
+            Call::Build(order) => return self.build_and_thaw(Some(order)).await,
+            Call::Probe(order) => {
+                return self.build_and_thaw(Some(order)).await.map(|_| Value::Null);
+            }
         };
         result.map_err(wallet_error)
     }
 
     /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
     /// task so that it completes even if the caller is cancelled.
-    async fn exclusively(&self, order: Option<Order>) -> Result<Value, WalletError> {
-        let (lock, client) = (self.flags.clone().lock_owned().await, self.client.clone());
+    async fn build_and_thaw(&self, order: Option<BuildOrder>) -> Result<Value, WalletError> {
+        let (lock, client) = (self.build_lock.clone().lock_owned().await, self.client.clone());
         let task = tokio::spawn(async move {
             let _lock = lock;
             let Some(order) = order else {
@@ -95,7 +97,7 @@ async fn thaw(client: &Wallet) -> Result<(), ChainError> {
     Ok(())
 }
 
-async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
+async fn build(client: &Wallet, order: &BuildOrder) -> Result<BuiltTransaction, WalletError> {
     let payees = order.payees(client.network())?;
     let outputs = client.unspent_outputs().await.map_err(wallet_error)?;
     for input in &order.inputs {
@@ -108,7 +110,7 @@ async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
     }
     let signed = sign(client, order, &payees, &outputs).await;
     let transaction = signed.map_err(wallet_error)?;
-    Ok(Built {
+    Ok(BuiltTransaction {
         id: transaction.id,
         blob: hex::encode(transaction.blob),
         key: hex::encode(transaction.key),
@@ -118,7 +120,7 @@ async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
 
 async fn sign(
     client: &Wallet,
-    order: &Order,
+    order: &BuildOrder,
     payees: &[Payee],
     outputs: &[Output],
 ) -> Result<SignedTransaction, ChainError> {

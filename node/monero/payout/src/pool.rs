@@ -13,7 +13,7 @@ use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, KeyImage, Ne
 use crate::OtherNodes;
 use crate::errors::{daemon_error, unavailable};
 use crate::key_images::KeyImageCache;
-use crate::link::{Call, Link, Order, READ_TIMEOUT, WalletPeers};
+use crate::link::{BuildOrder, Call, READ_TIMEOUT, WalletLink, WalletPeers};
 use crate::rules;
 
 pub(crate) struct Pool {
@@ -23,7 +23,7 @@ pub(crate) struct Pool {
     pub(crate) network: Network,
     pub(crate) address: Address,
     pub(crate) cluster: Arc<dyn Cluster>,
-    pub(crate) wallet: Option<Link>,
+    pub(crate) wallet: Option<WalletLink>,
     pub(crate) peers: Option<Arc<dyn WalletPeers>>,
     /// Kept in memory only. It is checked against the address, so it may come from any wallet.
     pub(crate) view_key: OnceLock<ViewKey>,
@@ -32,58 +32,58 @@ pub(crate) struct Pool {
 }
 
 impl Pool {
-    pub(crate) fn peer_links(&self) -> Vec<Link> {
+    pub(crate) fn peer_links(&self) -> Vec<WalletLink> {
         let Some(peers) = &self.peers else {
             return Vec::new();
         };
         let members = peers.other_members().into_iter();
-        members.map(|id| Link::Peer(id, peers.clone())).collect()
+        members.map(|id| WalletLink::Peer(id, peers.clone())).collect()
     }
 
     /// Returns the status of each key image. Mempool state may be as old as the newest block.
     pub(crate) async fn key_image_statuses(
         &self,
-        wanted: &[KeyImage],
+        requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         let cache = &self.key_images;
-        cache.statuses(&self.daemons, &*self.cluster, wanted).await
+        cache.statuses(&self.daemons, &*self.cluster, requested).await
     }
 
     /// Returns a lower bound on the fee of a transaction that this wallet builds at the configured
     /// priority.
     pub(crate) async fn estimate_fee_atomic(
         &self,
-        link: &Link,
+        link: &WalletLink,
         inputs: usize,
         payees: usize,
     ) -> Result<u64, WalletError> {
-        let (priority, fees) = (self.priority_of(link)?, self.fees().await?);
+        let (priority, fees) = (self.wallet_priority(link)?, self.fees().await?);
         rules::fee_atomic(&fees, priority, rules::weight_min(inputs, payees))
             .ok_or_else(|| unavailable(format!("the daemon has no fee for priority {priority:?}")))
     }
 
     /// Returns the priority at which this wallet builds `order`.
-    pub(crate) async fn priority_for(
+    pub(crate) async fn order_priority(
         &self,
-        link: &Link,
-        order: &Order,
+        link: &WalletLink,
+        order: &BuildOrder,
     ) -> Result<Priority, WalletError> {
-        let wanted = self.priority_of(link)?;
-        if wanted == Priority::Low {
-            return Ok(wanted);
+        let requested = self.wallet_priority(link)?;
+        if requested == Priority::Low {
+            return Ok(requested);
         }
-        Ok(rules::affordable_priority(&self.fees().await?, wanted, order))
+        Ok(rules::affordable_priority(&self.fees().await?, requested, order))
     }
 
     /// Returns the priority to assume for this wallet.
     ///
     /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a
     /// higher estimate, all of its transactions would look underpriced and be replaced.
-    fn priority_of(&self, link: &Link) -> Result<Priority, WalletError> {
+    fn wallet_priority(&self, link: &WalletLink) -> Result<Priority, WalletError> {
         let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
         let is_finalized = finalized.map_err(unavailable)?.version >= WALLET_VERSION;
         Ok(match link {
-            Link::Peer(..) if !is_finalized => Priority::Low,
+            WalletLink::Peer(..) if !is_finalized => Priority::Low,
             _ => self.fee_priority,
         })
     }
@@ -94,7 +94,7 @@ impl Pool {
     }
 
     /// Returns the view key, fetching it from this wallet if it is not cached.
-    pub(crate) async fn view_key_from(&self, link: &Link) -> Result<&ViewKey, WalletError> {
+    pub(crate) async fn view_key_from(&self, link: &WalletLink) -> Result<&ViewKey, WalletError> {
         if let Some(key) = self.view_key.get() {
             return Ok(key);
         }

@@ -5,7 +5,7 @@ use raftpool_monero_chain::daemon::FeeEstimate;
 use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{Address, AddressKind, COINBASE_LOCK_BLOCKS, Network, PAYEES_MAX};
 
-use crate::link::Order;
+use crate::link::BuildOrder;
 
 /// Number of blocks on top of a payout that make it final. Mainnet has had a reorganization of 18
 /// blocks.
@@ -24,7 +24,7 @@ pub const PAYEES_PER_TRANSACTION: usize = PAYEES_MAX as usize - 1;
 const INPUTS_MAX: usize = 100;
 /// Target number of wallet outputs: two per payout that may be open, because change cannot be used
 /// until it is stable.
-const OUTPUTS_WANTED: usize = 16;
+const OUTPUTS_TARGET: usize = 16;
 
 /// Returns the network name used in the ledger's settings.
 pub(crate) fn network_name(network: Network) -> String {
@@ -48,7 +48,7 @@ pub(crate) fn tip_at(height: u64, network: Network) -> Tip {
 }
 
 /// Returns how many leading payees fit into one transaction. An integrated address is paid alone.
-pub(crate) fn fitting(payees: &[(String, u64)], network: Network) -> usize {
+pub(crate) fn payees_per_transaction(payees: &[(String, u64)], network: Network) -> usize {
     let can_share = |(address, _): &&(String, u64)| {
         !Address::parse(address, network).is_ok_and(|it| it.kind() == AddressKind::Integrated)
     };
@@ -58,7 +58,11 @@ pub(crate) fn fitting(payees: &[(String, u64)], network: Network) -> usize {
 
 /// Selects inputs from stable outputs only, because a reorganization could remove an unstable
 /// anchor.
-pub(crate) fn select(request: InputRequest<'_>, outputs: &[Output], height: u64) -> Selection {
+pub(crate) fn select_inputs(
+    request: InputRequest<'_>,
+    outputs: &[Output],
+    height: u64,
+) -> Selection {
     let is_stable = |output: &&Output| {
         output.is_unlocked && output.height.saturating_add(PAYOUT_STABILITY_BLOCKS) <= height
     };
@@ -72,12 +76,12 @@ pub(crate) fn select(request: InputRequest<'_>, outputs: &[Output], height: u64)
 ///
 /// This transfer forces the wallet to spend an anchor that it would not otherwise need. It also
 /// splits the change while the wallet has too few outputs for concurrent payouts.
-pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u64> {
-    let (bound, others): (Vec<&Output>, Vec<&Output>) =
+pub(crate) fn own_transfer_atomic(order: &BuildOrder, outputs: &[Output]) -> Option<u64> {
+    let (inputs, others): (Vec<&Output>, Vec<&Output>) =
         outputs.iter().partition(|output| order.inputs.contains(&output.key_image));
     let anchor = order.inputs.first()?;
-    let anchor = bound.iter().find(|it| it.key_image == *anchor)?;
-    let amounts = bound.iter().map(|output| output.amount_atomic);
+    let anchor = inputs.iter().find(|it| it.key_image == *anchor)?;
+    let amounts = inputs.iter().map(|output| output.amount_atomic);
     let total = amounts.fold(0, u64::saturating_add);
     let amounts = order.transfers.iter().map(|(_, amount)| *amount);
     let paid = amounts.fold(0, u64::saturating_add);
@@ -87,7 +91,7 @@ pub(crate) fn own_transfer_atomic(order: &Order, outputs: &[Output]) -> Option<u
         return Some(spare - spare.min(anchor.amount_atomic) / 2).filter(|amount| *amount > 0);
     }
     let useful = others.iter().filter(|it| it.amount_atomic > paid).count();
-    (useful < OUTPUTS_WANTED && spare / 2 > paid).then_some(spare / 2)
+    (useful < OUTPUTS_TARGET && spare / 2 > paid).then_some(spare / 2)
 }
 
 /// Returns the fee for `weight`, or `None` if the daemon has no rate for the priority.
@@ -102,11 +106,15 @@ pub(crate) fn fee_atomic(fees: &FeeEstimate, priority: Priority, weight: u64) ->
 /// Returns the highest priority up to `requested` that the order's budget covers, or else the
 /// lowest. A signed payout keeps its budget, and must remain replaceable after the configured
 /// priority is raised.
-pub(crate) fn affordable_priority(fees: &FeeEstimate, wanted: Priority, order: &Order) -> Priority {
+pub(crate) fn affordable_priority(
+    fees: &FeeEstimate,
+    requested: Priority,
+    order: &BuildOrder,
+) -> Priority {
     let weight = weight_min(order.inputs.len(), order.transfers.len());
     let is_affordable = |priority: &Priority| {
         let fee = fee_atomic(fees, *priority, weight);
-        *priority <= wanted && fee.is_some_and(|fee| fee <= order.fee_budget_atomic)
+        *priority <= requested && fee.is_some_and(|fee| fee <= order.fee_budget_atomic)
     };
     let higher = [Priority::Highest, Priority::Elevated, Priority::Normal];
     higher.into_iter().find(is_affordable).unwrap_or_default()

@@ -12,7 +12,7 @@ use raftpool_ledger::view::LedgerView;
 use tokio::sync::Semaphore;
 
 use crate::LocalWallet;
-use crate::link::{Call, Order, Response};
+use crate::link::{BuildOrder, Call, Response};
 
 /// Maximum number of concurrent wallet requests.
 const REQUESTS_MAX: usize = 8;
@@ -40,8 +40,8 @@ impl WalletServer {
         let call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;
         let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
-        let is_reserved = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
-        if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
+        let is_leader_only = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
+        if is_leader_only && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
         if let Call::Build(order) = &call {
@@ -56,7 +56,7 @@ impl WalletServer {
         serde_json::to_vec(&response).map_err(|error| error.to_string())
     }
 
-    async fn check_recorded(&self, order: &Order) -> Result<(), String> {
+    async fn check_recorded(&self, order: &BuildOrder) -> Result<(), String> {
         let caught_up = self.cluster.linearize().await;
         caught_up.map_err(|error| error.to_string())?;
         let found = read(&*self.cluster, |state| {
@@ -64,9 +64,9 @@ impl WalletServer {
             Ok((view.open_payouts()?, view.payouts_paused()?))
         });
         let (open, paused) = found.map_err(|error| error.to_string())?;
-        let is_recorded = open
-            .iter()
-            .any(|payout| Order::of(payout, order.priority) == *order && !payout.awaits_approval());
+        let is_recorded = open.iter().any(|payout| {
+            BuildOrder::from_payout(payout, order.priority) == *order && !payout.awaits_approval()
+        });
         if !is_recorded || paused.is_some() {
             return Err(
                 "the request does not match an open payout that is ready for signing".into()

@@ -14,13 +14,13 @@ use raftpool_monero_chain::{Daemon, Hash, KeyImage, verify_payment};
 
 use crate::destinations::sent_to_others;
 use crate::errors::unavailable;
-use crate::link::{Built, Call, Link, Order};
+use crate::link::{BuildOrder, BuiltTransaction, Call, WalletLink};
 use crate::pool::Pool;
 use crate::rules;
 
 pub(crate) struct MoneroWallet {
     pub(crate) pool: Arc<Pool>,
-    pub(crate) link: Link,
+    pub(crate) link: WalletLink,
 }
 
 impl MoneroWallet {
@@ -104,7 +104,7 @@ impl Wallet for MoneroWallet {
 
     /// Rewards are matched by height, because the ledger stores the block ID but not the miner
     /// transaction's ID.
-    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+    fn has_history_entry(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async move {
             let transfers: Vec<Transfer> =
                 self.link.call(Call::Transfers(entry.topoheight)).await?;
@@ -143,11 +143,11 @@ impl Wallet for MoneroWallet {
         _fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
-            let mut order = Order::of(payout, self.pool.fee_priority);
-            order.priority = self.pool.priority_for(&self.link, &order).await?;
+            let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
+            order.priority = self.pool.order_priority(&self.link, &order).await?;
             let payees = order.payees(self.pool.network)?;
             let view_key = self.pool.view_key_from(&self.link).await?;
-            let built: Built = self.link.call(Call::Build(order)).await?;
+            let built: BuiltTransaction = self.link.call(Call::Build(order)).await?;
             let invalid = |problem: &str| {
                 let wallet = self.link.name();
                 WalletError::other(format!("{wallet} built an invalid transaction: {problem}"))
@@ -175,10 +175,10 @@ impl Wallet for MoneroWallet {
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<(), WalletError>> {
         Box::pin(async move {
-            if matches!(self.link, Link::Local(_)) {
+            if matches!(self.link, WalletLink::Local(_)) {
                 return self.build(payout, fee_atomic).await.map(drop);
             }
-            let order = Order::of(payout, crate::Priority::Low);
+            let order = BuildOrder::from_payout(payout, crate::Priority::Low);
             self.link.call::<()>(Call::Probe(order)).await
         })
     }
@@ -194,7 +194,7 @@ impl Wallet for MoneroWallet {
             let all = outputs.into_iter().zip(statuses.map_err(unavailable)?);
             let free = all.filter(|(_, status)| *status == KeyImageStatus::Unspent);
             let free = Vec::from_iter(free.map(|(output, _)| output));
-            Ok(rules::select(request, &free, height))
+            Ok(rules::select_inputs(request, &free, height))
         })
     }
 

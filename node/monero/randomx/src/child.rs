@@ -12,11 +12,11 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 
 use parking_lot::{Mutex, RwLock};
 
-use self::store::{Built, Store};
+use self::store::{BuildResult, Store};
 use crate::engine::{Engine, EngineError};
 use crate::protocol::{
-    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION, describe,
-    invalid,
+    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION,
+    format_error_chain, invalid,
 };
 use crate::seeds::Seeds;
 use crate::{Algorithm, Mode, Seed, THREADS_MAX};
@@ -44,7 +44,7 @@ pub enum ServeError {
 /// A message to the main loop.
 enum Event {
     Seeds(Seeds),
-    Built(Built),
+    Built(BuildResult),
     Failed(ServeError),
 }
 
@@ -76,7 +76,7 @@ pub fn serve(socket: &UnixStream, on_alive: impl Fn()) -> Result<(), ServeError>
     {
         return Ok(());
     }
-    let _ = ResponseKind::Failure(describe(&error)).send(socket);
+    let _ = ResponseKind::Failure(format_error_chain(&error)).send(socket);
     Err(error)
 }
 
@@ -172,7 +172,7 @@ mod tests {
     use crate::protocol::Start;
 
     #[test]
-    fn a_node_with_another_protocol_version_is_told_why_the_hasher_exits() {
+    fn version_mismatch_is_reported_to_node() {
         let (mut node, hasher) = UnixStream::pair().unwrap();
         let start = Start { version: VERSION + 1, threads: 1, mode: 0 };
         RequestKind::Start(start).send(&node).unwrap();

@@ -138,9 +138,9 @@ fn text(path: &Path) -> String {
 /// Parses the number that follows `name` at the start of a line.
 fn field(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| {
-        let mut words = line.split_whitespace();
-        words.next().filter(|word| *word == name)?;
-        words.next()?.parse().ok()
+        let mut tokens = line.split_whitespace();
+        tokens.next().filter(|token| *token == name)?;
+        tokens.next()?.parse().ok()
     })
 }
 
@@ -166,13 +166,13 @@ mod tests {
     }
 
     #[test]
-    fn without_cgroups_the_host_decides() {
+    fn host_memory_is_used_without_cgroups() {
         assert_eq!(read(&[HOST]), (Some(8 * MIB), 8 * MIB));
         assert_eq!(read(&[]), (None, 0));
     }
 
     #[test]
-    fn the_tightest_ancestor_decides_and_its_page_cache_counts_as_available() {
+    fn tightest_cgroup_limit_applies_and_page_cache_is_available() {
         let files = [
             HOST,
             ("proc/self/cgroup", "0::/pod/node\n"),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_1_container_sees_its_limit_at_the_mount_point() {
+    fn cgroup_v1_limit_is_read_from_mount_point() {
         let files = [
             HOST,
             ("proc/self/cgroup", "5:cpu:/\n4:memory:/docker/1f\n0::/\n"),

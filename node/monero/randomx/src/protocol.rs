@@ -200,12 +200,12 @@ impl Mode {
     }
 }
 
-pub(crate) fn invalid(what: &str) -> io::Error {
-    io::Error::new(ErrorKind::InvalidData, what)
+pub(crate) fn invalid(message: &str) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, message)
 }
 
 /// Formats an error with its causes.
-pub(crate) fn describe(error: &dyn std::error::Error) -> String {
+pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let parts: Vec<String> = chain.map(ToString::to_string).collect();
     parts.join(": ")

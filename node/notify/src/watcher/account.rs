@@ -4,37 +4,39 @@
 use std::collections::{BTreeMap, HashMap};
 
 use raftpool_ledger::command::{Fact, Finding, NoticeKind, Role};
-use raftpool_ledger::notices::{REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch};
+use raftpool_ledger::notifications::{
+    REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch,
+};
 use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{self, LedgerView, NoticeSettings, Report, User, Worker};
-use raftpool_ledger::worker_state::{LOW_PERCENT, Presence, SILENCE_MIN_MS, low_hashrate};
+use raftpool_ledger::worker_state::{LOW_PERCENT, OFFLINE_AFTER_MIN_MS, Presence, low_hashrate};
 
 use super::series::{self, DAY_MS, Day};
-use super::{Counts, Look};
-use crate::judge::{History, SPAN_MS, Tally, USUAL_SPANS, Verdict};
+use super::{Counts, PollContext};
+use crate::detector::{Evaluation, History, SPAN_MS, Tally, USUAL_SPANS};
 
 /// The kinds that are evaluated from time series, for both groups and workers.
-const OF_SERIES: [NoticeKind; 2] = [NoticeKind::LowWork, NoticeKind::Refusals];
+const SERIES_KINDS: [NoticeKind; 2] = [NoticeKind::LowWork, NoticeKind::Refusals];
 /// A worker that has been offline for longer than this without a report is checked only once per
 /// span, and not at all after `OFFLINE_AGE_MAX_MS`.
-const SLOW_SILENCE_MS: u64 = 3_600_000;
-const OLD_SILENCE_MS: u64 = 7 * DAY_MS;
+const OFFLINE_RECENT_MS: u64 = 3_600_000;
+const OFFLINE_AGE_MAX_MS: u64 = 7 * DAY_MS;
 /// How long a report suppresses repeats. Does not apply to offline reports.
-const TOLD_MS: u64 = 7 * DAY_MS;
+const REPORT_TTL_MS: u64 = 7 * DAY_MS;
 
 struct Account<'a> {
     view: &'a LedgerView<'a>,
     user: &'a User,
     settings: &'a NoticeSettings,
-    look: Look,
+    poll: PollContext,
     reports: HashMap<Vec<u8>, Report>,
     /// The groups evaluated in this poll, with the summed tallies of their workers.
     groups: BTreeMap<u64, (Fact, Box<Day>)>,
     findings: Vec<Finding>,
     /// Remaining capacity for reports. A report that the ledger drops would be proposed again on
     /// every poll.
-    room: u64,
+    report_capacity: u64,
 }
 
 /// Returns the account's findings and worker counts.
@@ -42,26 +44,26 @@ pub(super) fn examine(
     view: &LedgerView<'_>,
     user: &User,
     settings: &NoticeSettings,
-    look: Look,
+    poll: PollContext,
 ) -> view::Result<(Vec<Finding>, Counts)> {
     let reports = view.reports(user.id)?.into_iter();
-    let pools_room = REPORTS_MAX.saturating_sub(view.outbox()?.reports);
+    let pool_capacity = REPORTS_MAX.saturating_sub(view.outbox()?.reports);
     let mut account = Account {
         view,
         user,
         settings,
-        look,
+        poll,
         reports: reports.map(|report| (report.key.clone(), report)).collect(),
         groups: BTreeMap::new(),
         findings: Vec::new(),
-        room: pools_room.min(REPORTS_PER_USER_MAX.saturating_sub(settings.reports)),
+        report_capacity: pool_capacity.min(REPORTS_PER_USER_MAX.saturating_sub(settings.reports)),
     };
-    account.slump();
+    account.check_slump();
     for group in view.groups(user.id)? {
         let subject = Fact { group_id: group.id, name: group.name, ..Fact::default() };
         if account.needs_series(&subject) {
-            let nothing = Box::new([Tally::default(); USUAL_SPANS]);
-            account.groups.insert(group.id, (subject, nothing));
+            let empty_day = Box::new([Tally::default(); USUAL_SPANS]);
+            account.groups.insert(group.id, (subject, empty_day));
         }
     }
     let mut counts = Counts::default();
@@ -69,41 +71,42 @@ pub(super) fn examine(
         // The limit includes one more for the unnamed worker.
         let all =
             view.user_workers(user, &address.miner, None, WORKERS_PER_MINER_MAX as usize + 1)?;
-        for one in all.into_iter().filter(|one| !one.is_cleared) {
+        for entry in all.into_iter().filter(|entry| !entry.is_cleared) {
             let subject = Fact {
                 miner: address.miner.clone(),
-                worker: Some(one.worker.name.clone()),
-                group_id: one.group_id.unwrap_or_default(),
-                name: one.name.unwrap_or_default(),
+                worker: Some(entry.worker.name.clone()),
+                group_id: entry.group_id.unwrap_or_default(),
+                name: entry.name.unwrap_or_default(),
                 ..Fact::default()
             };
-            let presence = view.presence(&address.miner, &one.worker, look.now_ms, look.offline)?;
-            account.worker(&subject, &one.worker, &presence)?;
+            let presence =
+                view.presence(&address.miner, &entry.worker, poll.now_ms, poll.offline)?;
+            account.worker(&subject, &entry.worker, &presence)?;
             counts.watched += 1;
             counts.offline += i64::from(presence != Presence::Online);
         }
     }
     // A notification lists only its first few entries, so groups go first as the more informative.
-    let of_workers = std::mem::take(&mut account.findings);
+    let worker_findings = std::mem::take(&mut account.findings);
     for (subject, day) in std::mem::take(&mut account.groups).into_values() {
-        account.judge(&subject, &day, &OF_SERIES, false);
+        account.evaluate(&subject, &day, &SERIES_KINDS, false);
     }
-    account.findings.extend(of_workers);
+    account.findings.extend(worker_findings);
     Ok((account.findings, counts))
 }
 
 impl Account<'_> {
     /// Reports a pool-wide slump to operators, and to subscribed users who may be affected.
-    fn slump(&mut self) {
+    fn check_slump(&mut self) {
         let is_operator = self.user.role() >= Role::Viewer;
         if !is_operator && !self.uses_coin() {
             return;
         }
-        let could_be_told = |since_ms: &u64| {
+        let had_contact = |since_ms: &u64| {
             let mut contacts = self.settings.contacts.iter();
             contacts.any(|contact| (1..since_ms + SPAN_MS).contains(&contact.confirmed_at_ms))
         };
-        let Some(since_ms) = self.look.slump_ms.filter(could_be_told) else {
+        let Some(since_ms) = self.poll.slump_ms.filter(had_contact) else {
             return;
         };
         let mut fact = Fact { kind: NoticeKind::PoolOutage.into(), since_ms, ..Fact::default() };
@@ -115,7 +118,7 @@ impl Account<'_> {
             fact.name = "pool hashrate dropped".into();
             fact.text = "shares and work fell by a third or more from their usual level".into();
         }
-        self.begin(format!("slump {since_ms}").into_bytes(), Some(fact), 2 * DAY_MS);
+        self.open_report(format!("slump {since_ms}").into_bytes(), Some(fact), 2 * DAY_MS);
     }
 
     /// An account without addresses counts as a user of the default coin.
@@ -128,47 +131,50 @@ impl Account<'_> {
     }
 
     fn worker(&mut self, subject: &Fact, worker: &Worker, presence: &Presence) -> view::Result<()> {
-        let was_silent = self.back(subject, worker);
-        if !was_silent && self.has_stopped(subject, worker, presence)? {
-            let mut fact = about(subject, NoticeKind::WorkerSilent, worker.last_share_ms);
+        let was_offline = self.check_recovery(subject, worker);
+        if !was_offline && self.has_stopped(subject, worker, presence)? {
+            let mut fact = fact_for(subject, NoticeKind::WorkerSilent, worker.last_share_ms);
             if let Presence::Banned(ban) = presence {
                 fact.text.clone_from(&ban.reason);
             }
-            self.begin(key(NoticeKind::WorkerSilent, subject), Some(fact), 0);
+            self.open_report(key(NoticeKind::WorkerSilent, subject), Some(fact), 0);
         }
-        let silent_ms = self.look.now_ms.saturating_sub(worker.last_share_ms);
+        let idle_ms = self.poll.now_ms.saturating_sub(worker.last_share_ms);
         let is_needed = self.needs_series(subject) || self.groups.contains_key(&subject.group_id);
-        if !is_needed || (silent_ms > DAY_MS && worker.rejects.is_empty()) {
+        if !is_needed || (idle_ms > DAY_MS && worker.rejects.is_empty()) {
             return Ok(());
         }
-        let now_ms = self.look.now_ms;
-        let spans = series::spans_of(self.view, &subject.miner, &worker.name, now_ms)?;
-        let day = series::day_of(&spans, now_ms);
+        let now_ms = self.poll.now_ms;
+        let spans = series::worker_spans(self.view, &subject.miner, &worker.name, now_ms)?;
+        let day = series::day_tallies(&spans, now_ms);
         let is_ok = *presence == Presence::Online && low_hashrate(worker, &spans, now_ms).is_none();
         if let Some((_, sums)) = self.groups.get_mut(&subject.group_id) {
             sums.iter_mut().zip(day).for_each(|(sum, span)| *sum = *sum + span);
         }
-        let is_silent = was_silent || silent_ms >= SILENCE_MIN_MS;
-        match is_silent && self.switch(NoticeKind::WorkerSilent, subject).is_on {
-            true => self.judge(subject, &day, &[NoticeKind::Refusals], is_ok),
-            false => self.judge(subject, &day, &OF_SERIES, is_ok),
+        let is_offline = was_offline || idle_ms >= OFFLINE_AFTER_MIN_MS;
+        match is_offline && self.switch(NoticeKind::WorkerSilent, subject).is_on {
+            true => self.evaluate(subject, &day, &[NoticeKind::Refusals], is_ok),
+            false => self.evaluate(subject, &day, &SERIES_KINDS, is_ok),
         }
         Ok(())
     }
 
     /// Closes the worker's offline report if it has recovered. Returns whether such a report
     /// existed.
-    fn back(&mut self, subject: &Fact, worker: &Worker) -> bool {
-        let silence = key(NoticeKind::WorkerSilent, subject);
-        let Some(report) = self.reports.get(&silence) else {
+    fn check_recovery(&mut self, subject: &Fact, worker: &Worker) -> bool {
+        let offline_key = key(NoticeKind::WorkerSilent, subject);
+        let Some(report) = self.reports.get(&offline_key) else {
             return false;
         };
         let since_ms = report.fact.as_ref().map_or(report.raised_at_ms, |fact| fact.since_ms);
         if worker.last_share_ms > since_ms {
-            self.end(silence, Some(about(subject, NoticeKind::WorkerBack, since_ms)));
+            self.close_report(
+                offline_key,
+                Some(fact_for(subject, NoticeKind::WorkerBack, since_ms)),
+            );
             if self.switch(NoticeKind::LowWork, subject).is_on {
                 // Suppress the low-hashrate notification that the downtime would cause.
-                self.begin(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
+                self.open_report(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
             }
         }
         true
@@ -180,60 +186,62 @@ impl Account<'_> {
         worker: &Worker,
         presence: &Presence,
     ) -> view::Result<bool> {
-        let Some(calm_since_ms) = self.look.calm_since_ms else {
+        let Some(healthy_since_ms) = self.poll.healthy_since_ms else {
             return Ok(false);
         };
-        let silent_ms = self.look.now_ms.saturating_sub(worker.last_share_ms);
-        let longest_ms = if self.look.is_thorough { OLD_SILENCE_MS } else { SLOW_SILENCE_MS };
+        let idle_ms = self.poll.now_ms.saturating_sub(worker.last_share_ms);
+        let longest_ms = if self.poll.is_new_span { OFFLINE_AGE_MAX_MS } else { OFFLINE_RECENT_MS };
         let kinds = [NoticeKind::WorkerSilent, NoticeKind::WorkerBack];
-        if !(SILENCE_MIN_MS..longest_ms).contains(&silent_ms) || !self.wants_any(kinds, subject) {
+        if !(OFFLINE_AFTER_MIN_MS..longest_ms).contains(&idle_ms) || !self.wants_any(kinds, subject)
+        {
             return Ok(false);
         }
-        let (view, offline) = (self.view, self.look.offline);
-        let patience_ms = match presence {
+        let (view, offline) = (self.view, self.poll.offline);
+        let threshold_ms = match presence {
             Presence::Online => return Ok(false),
-            Presence::Offline => view.stop_certain_after_ms(&subject.miner, worker, offline)?,
+            Presence::Offline => view.offline_alert_after_ms(&subject.miner, worker, offline)?,
             // A ban is certain, so slow workers get no allowance for chance.
             Presence::Banned(_) => offline.min_ms(),
         };
-        let counted_ms = silent_ms.min(self.look.now_ms - calm_since_ms);
+        let counted_ms = idle_ms.min(self.poll.now_ms - healthy_since_ms);
         // Skip workers that went offline days before monitoring began.
-        Ok(counted_ms >= patience_ms && silent_ms <= 2 * patience_ms + DAY_MS)
+        Ok(counted_ms >= threshold_ms && idle_ms <= 2 * threshold_ms + DAY_MS)
     }
 
     /// Evaluates a subject's series. `is_ok` is true for a worker that is online and not shown as
     /// low.
-    fn judge(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind], is_ok: bool) {
-        let Look { now_ms, calm_since_ms, .. } = self.look;
-        let running = now_ms / SPAN_MS;
-        let fair = calm_since_ms.map_or(0, |since| running.saturating_sub(since.div_ceil(SPAN_MS)));
+    fn evaluate(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind], is_ok: bool) {
+        let PollContext { now_ms, healthy_since_ms, .. } = self.poll;
+        let current_span = now_ms / SPAN_MS;
+        let eligible_spans = healthy_since_ms
+            .map_or(0, |since| current_span.saturating_sub(since.div_ceil(SPAN_MS)));
         let mut history = History::default();
         day.iter().for_each(|span| history.push(*span));
         for &kind in kinds {
             let Switch { is_on, percent } = self.switch(kind, subject);
-            let verdict = match kind {
+            let evaluation = match kind {
                 _ if !is_on => continue,
-                NoticeKind::LowWork => history.low_work(percent, fair as usize),
-                _ => history.refusals(percent, fair as usize),
+                NoticeKind::LowWork => history.low_work(percent, eligible_spans as usize),
+                _ => history.high_rejections(percent, eligible_spans as usize),
             };
-            match verdict {
+            match evaluation {
                 // A worker that is not shown as low is reported only if the account set a stricter
                 // threshold.
-                Verdict::Bad { .. }
+                Evaluation::Bad { .. }
                     if kind == NoticeKind::LowWork && is_ok && percent <= LOW_PERCENT => {}
-                Verdict::Bad { spans, observed, of } => {
-                    let since_ms = (running - spans as u64) * SPAN_MS;
-                    let fact = Fact { observed, expected: of, ..about(subject, kind, since_ms) };
-                    self.begin(key(kind, subject), Some(fact), TOLD_MS);
+                Evaluation::Bad { spans, observed, of } => {
+                    let since_ms = (current_span - spans as u64) * SPAN_MS;
+                    let fact = Fact { observed, expected: of, ..fact_for(subject, kind, since_ms) };
+                    self.open_report(key(kind, subject), Some(fact), REPORT_TTL_MS);
                 }
-                Verdict::Good => self.end(key(kind, subject), None),
-                Verdict::Unclear => {}
+                Evaluation::Good => self.close_report(key(kind, subject), None),
+                Evaluation::Inconclusive => {}
             }
         }
     }
 
     fn needs_series(&self, subject: &Fact) -> bool {
-        self.look.is_thorough && self.wants_any(OF_SERIES, subject)
+        self.poll.is_new_span && self.wants_any(SERIES_KINDS, subject)
     }
 
     fn wants_any(&self, kinds: [NoticeKind; 2], subject: &Fact) -> bool {
@@ -245,9 +253,9 @@ impl Account<'_> {
         switch(self.settings, kind, &subject.miner, group_id, subject.worker.as_deref())
     }
 
-    fn begin(&mut self, key: Vec<u8>, fact: Option<Fact>, keep_ms: u64) {
-        if !self.reports.contains_key(&key) && self.room > 0 {
-            self.room -= 1;
+    fn open_report(&mut self, key: Vec<u8>, fact: Option<Fact>, keep_ms: u64) {
+        if !self.reports.contains_key(&key) && self.report_capacity > 0 {
+            self.report_capacity -= 1;
             self.findings.push(Finding {
                 user_id: self.user.id,
                 key,
@@ -258,7 +266,7 @@ impl Account<'_> {
         }
     }
 
-    fn end(&mut self, key: Vec<u8>, fact: Option<Fact>) {
+    fn close_report(&mut self, key: Vec<u8>, fact: Option<Fact>) {
         if self.reports.contains_key(&key) {
             self.findings.push(Finding {
                 user_id: self.user.id,
@@ -271,7 +279,7 @@ impl Account<'_> {
     }
 }
 
-fn about(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
+fn fact_for(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
     Fact { kind: kind.into(), since_ms, ..subject.clone() }
 }
 

@@ -4,7 +4,7 @@ use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, SeriesQuery, Span};
 
-use crate::judge::{SPAN_MS, Tally, USUAL_SPANS};
+use crate::detector::{SPAN_MS, Tally, USUAL_SPANS};
 
 pub(super) const DAY_MS: u64 = Step::Day.length_ms();
 
@@ -20,12 +20,12 @@ pub(super) fn day(now_ms: u64) -> SeriesQuery {
     }
 }
 
-pub(super) fn place(span: &Span, day: SeriesQuery) -> usize {
+pub(super) fn span_index(span: &Span, day: SeriesQuery) -> usize {
     (span.start_ms.saturating_sub(day.since_ms) / SPAN_MS) as usize
 }
 
 /// Returns a worker's spans for the last day, including the current one.
-pub(super) fn spans_of(
+pub(super) fn worker_spans(
     view: &LedgerView<'_>,
     miner: &str,
     worker: &str,
@@ -35,10 +35,10 @@ pub(super) fn spans_of(
     Ok(spans.unwrap_or_default())
 }
 
-pub(super) fn day_of(spans: &[Span], now_ms: u64) -> Day {
+pub(super) fn day_tallies(spans: &[Span], now_ms: u64) -> Day {
     let (query, mut tallies) = (day(now_ms), [Tally::default(); USUAL_SPANS]);
     for span in spans {
-        if let Some(slot) = tallies.get_mut(place(span, query)) {
+        if let Some(slot) = tallies.get_mut(span_index(span, query)) {
             *slot = tally(span);
         }
     }
@@ -46,8 +46,8 @@ pub(super) fn day_of(spans: &[Span], now_ms: u64) -> Day {
 }
 
 fn tally(span: &Span) -> Tally {
-    let pools_own = [RejectReason::Overloaded, RejectReason::NoQuorum].map(i32::from);
-    let refused = span.rejects.iter().filter(|(reason, _)| !pools_own.contains(reason));
-    let refused = refused.fold(0, |sum: u64, (_, count)| sum.saturating_add(*count));
-    Tally::new(span.shares, span.work, refused)
+    let pool_faults = [RejectReason::Overloaded, RejectReason::NoQuorum].map(i32::from);
+    let rejected = span.rejects.iter().filter(|(reason, _)| !pool_faults.contains(reason));
+    let rejected = rejected.fold(0, |sum: u64, (_, count)| sum.saturating_add(*count));
+    Tally::new(span.shares, span.work, rejected)
 }

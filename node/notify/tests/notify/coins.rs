@@ -3,13 +3,13 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{NoticeKind, Share};
 use raftpool_ledger::testing;
-use raftpool_notify::{Alarm, AlarmWatch, Watcher, Way};
+use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
 use serde_json::Value;
 
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
 use crate::texts::pay;
-use crate::watcher::make_operator;
+use crate::watcher::grant_operator_role;
 
 const XELIS: CoinId = CoinId::DEFAULT;
 const MONERO: CoinId = testing::SAMPLE_COIN;
@@ -53,10 +53,10 @@ async fn mine(
             let shares = users.iter().flat_map(of_user).collect();
             pool.apply_in(coin, pool.batch_in(coin, shares));
         }
-        pool.pass(1);
-        watcher.look().await.unwrap();
-        for told in pool.told().await {
-            let (title, _) = told.split_once(" | ").unwrap();
+        pool.advance_minutes(1);
+        watcher.poll().await.unwrap();
+        for received in pool.deliver_webhooks().await {
+            let (title, _) = received.split_once(" | ").unwrap();
             titles.push(format!("{minute}: {title}"));
         }
     }
@@ -64,8 +64,8 @@ async fn mine(
 }
 
 #[tokio::test]
-async fn each_coins_payout_is_told_in_its_currency_and_only_the_other_coin_is_named() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn payouts_use_coin_currency_and_name_non_default_coin() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     add_monero(&pool, 1);
     for (coin, hash) in [(XELIS, [1; 32]), (MONERO, [2; 32])] {
         let found = share_in(coin, 1, "rig");
@@ -95,19 +95,19 @@ async fn each_coins_payout_is_told_in_its_currency_and_only_the_other_coin_is_na
 }
 
 #[tokio::test]
-async fn a_coin_that_is_added_later_is_watched_at_its_own_share_interval() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn added_coin_is_watched_at_its_own_share_interval() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     let mut watcher = Watcher::new(pool.service().into());
-    watcher.look().await.unwrap();
+    watcher.poll().await.unwrap();
     add_monero(&pool, 1);
     let both = [(XELIS, &[1][..]), (MONERO, &[1][..])];
     assert_eq!(mine(&pool, &mut watcher, 120, &both).await, NOTHING);
     pool.assert_metric("watched_workers 4");
 
-    *pool.program.share_intervals_ms.lock() = [(MONERO, 120_000)].into();
+    *pool.host.share_intervals_ms.lock() = [(MONERO, 120_000)].into();
     assert_eq!(mine(&pool, &mut watcher, 38, &[]).await, ["4: Offline: rig"]);
-    pool.pass(3);
-    watcher.look().await.unwrap();
+    pool.advance_minutes(3);
+    watcher.poll().await.unwrap();
     pool.send().await;
     let body = pool.internet.one().fields();
     assert_eq!(body["data"]["title"], "[Monero] Offline: rig");
@@ -115,11 +115,11 @@ async fn a_coin_that_is_added_later_is_watched_at_its_own_share_interval() {
 }
 
 #[tokio::test]
-async fn an_outage_of_one_coin_neither_raises_nor_delays_the_alerts_of_the_other() {
+async fn outage_of_one_coin_does_not_affect_alerts_of_another() {
     let pool = Pool::new(config()).await;
     let users: Vec<u64> = (1..=9).collect();
     for &user in &users {
-        pool.account(user, &contact(Way::Webhook));
+        pool.account(user, &contact(Transport::Webhook));
     }
     // The last account mines only XELIS, so the outage does not concern it.
     add_monero(&pool, 8);
@@ -137,12 +137,12 @@ async fn an_outage_of_one_coin_neither_raises_nor_delays_the_alerts_of_the_other
 }
 
 #[tokio::test]
-async fn the_same_alarm_begins_and_ends_separately_in_each_coin() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn alarms_are_tracked_per_coin() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     add_monero(&pool, 0);
-    make_operator(&pool);
+    grant_operator_role(&pool);
     let alarm = Alarm { key: "1/no_daemon".into(), text: "no response".into() };
-    let mut watch = AlarmWatch::new(pool.service().into());
+    let mut watch = AlarmWatcher::new(pool.service().into());
     // The alarm's state per coin: active (`+`), inactive (`-`) or unknown (`?`).
     for (states, expected) in [
         (['+', '-'], Some("Alert: 1/no_daemon")),
@@ -152,16 +152,16 @@ async fn the_same_alarm_begins_and_ends_separately_in_each_coin() {
         (['?', '-'], Some("[Monero] Alert resolved: 1/no_daemon")),
     ] {
         let coins = [XELIS, MONERO].into_iter().zip(states);
-        *pool.program.alarms.lock() = coins
+        *pool.host.alarms.lock() = coins
             .filter(|(_, state)| *state != '?')
             .map(|(coin, state)| (coin, vec![alarm.clone(); usize::from(state == '+')]))
             .collect();
         for _ in 0..2 {
-            watch.look().await.unwrap();
-            pool.pass(1);
+            watch.poll().await.unwrap();
+            pool.advance_minutes(1);
         }
-        let told = pool.told().await;
-        let titles = told.iter().filter_map(|told| told.split(" | ").next());
+        let received = pool.deliver_webhooks().await;
+        let titles = received.iter().filter_map(|received| received.split(" | ").next());
         assert_eq!(Vec::from_iter(titles), Vec::from_iter(expected));
     }
 }

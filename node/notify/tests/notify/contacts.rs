@@ -1,21 +1,21 @@
 //! Tests the validation of contacts and settings. Nothing is sent.
 
-use raftpool_notify::Way::{Discord, Mail, Ntfy, Sms, Telegram, Webhook};
-use raftpool_notify::{Config, ContactError, Way, Ways};
+use raftpool_notify::Transport::{Discord, Mail, Ntfy, Sms, Telegram, Webhook};
+use raftpool_notify::{Config, ContactError, Transport, Transports};
 
-use crate::internet::{Internet, config};
+use crate::internet::{FakeInternet, config};
 use crate::relay::mail_config;
-use crate::ways::gateway;
+use crate::transports::gateway;
 
-fn all_ways() -> Config {
+fn all_transports() -> Config {
     let mail = Some(mail_config(0));
     Config { mail, ..config() }
 }
 
 #[tokio::test]
-async fn a_contact_has_one_form_however_it_is_typed() {
-    let ways = Internet::start().await.ways(all_ways());
-    for (way, typed, kept) in [
+async fn contacts_are_normalized() {
+    let transports = FakeInternet::start().await.transports(all_transports());
+    for (transport, input, normalized) in [
         (Mail, " Miner+Pool@Example.ORG\n", "miner+pool@example.org"),
         (Mail, "A Miner <a@example.org>", "a@example.org"),
         (Mail, "mailto:a@bücher.example", "a@xn--bcher-kva.example"),
@@ -28,16 +28,16 @@ async fn a_contact_has_one_form_however_it_is_typed() {
         (Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
         (Discord, "d.test/api/v10/webhooks/1/a", "https://d.test/api/v10/webhooks/1/a"),
     ] {
-        assert_eq!(ways.check(way, typed).as_deref(), Ok(kept));
-        assert_eq!(ways.check(way, kept).as_deref(), Ok(kept));
+        assert_eq!(transports.check(transport, input).as_deref(), Ok(normalized));
+        assert_eq!(transports.check(transport, normalized).as_deref(), Ok(normalized));
     }
 }
 
 #[tokio::test]
-async fn what_is_no_contact_is_refused_with_the_cause() {
-    let internet = Internet::start().await;
-    let ways = internet.ways(all_ways());
-    for (way, typed, cause) in [
+async fn invalid_contact_is_rejected_with_cause() {
+    let internet = FakeInternet::start().await;
+    let transports = internet.transports(all_transports());
+    for (transport, input, cause) in [
         (Mail, "a@example.org\r\nRCPT TO:<b@example.org>", "a single line"),
         (Mail, "a@example.org, b@example.org", "email address"),
         (Mail, "\"a b\"@example.org", "email address"),
@@ -54,21 +54,21 @@ async fn what_is_no_contact_is_refused_with_the_cause() {
         (Discord, "https://discord.test/channels/1/2", "webhook URL"),
         (Ntfy, "my-rigs", "topic URL"),
     ] {
-        let error = ways.check(way, typed).unwrap_err().to_string();
-        assert!(error.contains(cause), "{typed}: {error}");
+        let error = transports.check(transport, input).unwrap_err().to_string();
+        assert!(error.contains(cause), "{input}: {error}");
     }
-    let none = internet.ways(Config::default());
-    for way in Way::ALL {
-        assert!(ways.check(way, " ").is_err());
-        assert_eq!(none.check(way, "1"), Err(ContactError::NotOffered(way)));
+    let none = internet.transports(Config::default());
+    for transport in Transport::ALL {
+        assert!(transports.check(transport, " ").is_err());
+        assert_eq!(none.check(transport, "1"), Err(ContactError::NotOffered(transport)));
     }
 }
 
 #[tokio::test]
-async fn a_setting_that_cannot_work_is_refused_at_the_start() {
-    let internet = Internet::start().await;
+async fn invalid_setting_is_rejected_at_startup() {
+    let internet = FakeInternet::start().await;
     let changed = |change: fn(&mut Config)| {
-        let mut config = all_ways();
+        let mut config = all_transports();
         change(&mut config);
         config
     };
@@ -77,11 +77,12 @@ async fn a_setting_that_cannot_work_is_refused_at_the_start() {
         (changed(|all| all.mail.as_mut().unwrap().host += ":587"), "without a port"),
         (changed(|all| all.sms.as_mut().unwrap().countries.push("DE".into())), "calling codes"),
         (changed(|all| all.telegram.as_mut().unwrap().token += "/x"), "token"),
-        (changed(|all| all.authorities_pem = Some(b"none".into())), "CA certificates"),
+        (changed(|all| all.ca_certs_pem = Some(b"none".into())), "CA certificates"),
         (gateway("POST", "/", "to={to}&text={message}", None), "{text}"),
         (gateway("PO ST", "/", "to={to}&text={text}", None), "method"),
     ] {
-        let error = Ways::on(internet.clone(), config, internet.clock.clone()).err();
+        let error =
+            Transports::with_network(internet.clone(), config, internet.clock.clone()).err();
         assert!(error.unwrap().to_string().contains(cause), "{cause}");
     }
 }

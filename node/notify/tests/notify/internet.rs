@@ -20,7 +20,7 @@ use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_notify::http::Network;
 use raftpool_notify::{
-    Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Way, Ways,
+    Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Transport, Transports,
 };
 use rcgen::{CertifiedKey, KeyPair};
 use serde_json::Value;
@@ -55,14 +55,14 @@ impl Clock for TestClock {
 }
 
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct RecordedRequest {
     pub method: String,
     pub path: String,
     pub body: String,
     headers: HeaderMap,
 }
 
-impl Seen {
+impl RecordedRequest {
     pub fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
@@ -82,17 +82,17 @@ pub enum Reply {
     Drop,
 }
 
-pub struct Internet {
+pub struct FakeInternet {
     pub server: SocketAddr,
     pub clock: Arc<TestClock>,
     /// Results of the next DNS lookups.
     pub addresses: Mutex<VecDeque<Vec<IpAddr>>>,
     pub dialled: Mutex<Vec<SocketAddr>>,
     replies: Mutex<VecDeque<Reply>>,
-    seen: watch::Sender<Vec<Seen>>,
+    seen: watch::Sender<Vec<RecordedRequest>>,
 }
 
-impl Internet {
+impl FakeInternet {
     pub async fn start() -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let internet = Arc::new(Self {
@@ -107,8 +107,8 @@ impl Internet {
         internet
     }
 
-    pub fn ways(self: &Arc<Self>, config: Config) -> Ways {
-        Ways::on(self.clone(), config, self.clock.clone()).unwrap()
+    pub fn transports(self: &Arc<Self>, config: Config) -> Transports {
+        Transports::with_network(self.clone(), config, self.clock.clone()).unwrap()
     }
 
     /// Queues a reply to send instead of the next success response.
@@ -117,20 +117,20 @@ impl Internet {
     }
 
     /// Returns the requests received since the last call.
-    pub fn take(&self) -> Vec<Seen> {
+    pub fn take(&self) -> Vec<RecordedRequest> {
         self.seen.send_replace(Vec::new())
     }
 
     #[track_caller]
-    pub fn one(&self) -> Seen {
+    pub fn one(&self) -> RecordedRequest {
         let [seen] = self.take().try_into().unwrap();
         seen
     }
 
-    pub async fn wait_for(&self, is_it: impl Fn(&Seen) -> bool) {
+    pub async fn wait_for(&self, predicate: impl Fn(&RecordedRequest) -> bool) {
         let mut seen = self.seen.subscribe();
-        let arrival = seen.wait_for(|seen| seen.iter().any(&is_it));
-        tokio::time::timeout(DEADLINE, arrival).await.unwrap().unwrap();
+        let matched = seen.wait_for(|seen| seen.iter().any(&predicate));
+        tokio::time::timeout(DEADLINE, matched).await.unwrap().unwrap();
     }
 
     async fn serve(self: Arc<Self>, listener: TcpListener) {
@@ -147,32 +147,33 @@ impl Internet {
             let (internet, accepting) = (self.clone(), tls.accept(stream));
             tokio::spawn(async move {
                 let stream = TokioIo::new(accepting.await.ok()?);
-                let service = hyper::service::service_fn(|asked| internet.clone().answer(asked));
+                let service =
+                    hyper::service::service_fn(|request| internet.clone().respond(request));
                 http1::Builder::new().serve_connection(stream, service).await.ok()
             });
         }
     }
 
-    async fn answer(
+    async fn respond(
         self: Arc<Self>,
-        asked: Request<Incoming>,
+        request: Request<Incoming>,
     ) -> io::Result<Response<Full<Bytes>>> {
-        let (head, body) = asked.into_parts();
+        let (head, body) = request.into_parts();
         let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-        let seen = Seen {
+        let seen = RecordedRequest {
             method: head.method.to_string(),
             path: head.uri.to_string(),
             body: String::from_utf8(body.into()).unwrap(),
             headers: head.headers,
         };
         // A request that violates the service's specification is not recorded.
-        let (status, success) = services::answer(&seen).unwrap();
+        let (status, success) = services::respond(&seen).unwrap();
         self.seen.send_modify(|all| all.push(seen.clone()));
         if seen.header("host") == "slow.test" {
             return std::future::pending().await;
         }
         let reply = self.replies.lock().pop_front();
-        let answer = match reply.unwrap_or(Reply::Json(status, success)) {
+        let respond = match reply.unwrap_or(Reply::Json(status, success)) {
             Reply::Json(status, body) => {
                 Response::builder().status(status).body(body.to_string().into())
             }
@@ -181,11 +182,11 @@ impl Internet {
             }
             Reply::Drop => return Err(io::ErrorKind::ConnectionAborted.into()),
         };
-        Ok(answer.unwrap())
+        Ok(respond.unwrap())
     }
 }
 
-impl Network for Internet {
+impl Network for FakeInternet {
     fn resolve<'a>(&'a self, _: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>> {
         let next = self.addresses.lock().pop_front();
         Box::pin(async { Ok(next.unwrap_or_else(|| vec![PUBLIC.parse().unwrap()])) })
@@ -229,25 +230,25 @@ pub fn with_sms(provider: SmsProvider) -> Config {
             token: BOT_TOKEN.into(),
         }),
         has_webhooks: true,
-        authorities_pem: Some(CERTIFICATE.cert.pem().into_bytes()),
+        ca_certs_pem: Some(CERTIFICATE.cert.pem().into_bytes()),
         ..Config::default()
     }
 }
 
-pub fn contact(way: Way) -> Contact {
-    let (to, secret) = match way {
-        Way::Mail => ("miner@example.org", None),
-        Way::Sms => ("+447700900123", None),
-        Way::Webhook => ("https://hook.test/in?key=hook-key", Some(WEBHOOK_SECRET)),
-        Way::Telegram => ("-1001234", None),
-        Way::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
-        Way::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
+pub fn contact(transport: Transport) -> Contact {
+    let (to, secret) = match transport {
+        Transport::Mail => ("miner@example.org", None),
+        Transport::Sms => ("+447700900123", None),
+        Transport::Webhook => ("https://hook.test/in?key=hook-key", Some(WEBHOOK_SECRET)),
+        Transport::Telegram => ("-1001234", None),
+        Transport::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
+        Transport::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
     };
-    Contact { way, to: to.into(), secret: secret.map(Into::into) }
+    Contact { transport, to: to.into(), secret: secret.map(Into::into) }
 }
 
-pub fn contact_at(way: Way, to: &str) -> Contact {
-    Contact { to: to.into(), ..contact(way) }
+pub fn contact_at(transport: Transport, to: &str) -> Contact {
+    Contact { to: to.into(), ..contact(transport) }
 }
 
 pub fn message() -> Message {

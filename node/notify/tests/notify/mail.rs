@@ -1,14 +1,14 @@
 //! Tests email against a third-party SMTP server and parser.
 
-use raftpool_notify::{Config, Failure, FailureKind, MailTls, Way};
+use raftpool_notify::{Config, Failure, FailureKind, MailTls, Transport};
 use serde_json::json;
 
-use crate::internet::{Internet, contact_at, message};
+use crate::internet::{FakeInternet, contact_at, message};
 use crate::relay::Relay;
 
 async fn send(config: Config, name: &str) -> Result<(), Failure> {
-    let to = contact_at(Way::Mail, &format!("{name}@example.org"));
-    Internet::start().await.ways(config).send(&to, &message()).await
+    let to = contact_at(Transport::Mail, &format!("{name}@example.org"));
+    FakeInternet::start().await.transports(config).send(&to, &message()).await
 }
 
 #[tokio::test]
@@ -48,18 +48,18 @@ fn self_signed() -> (String, String) {
 }
 
 #[tokio::test]
-async fn a_self_signed_relay_is_trusted_by_its_own_certificate_and_no_other() {
+async fn self_signed_relay_requires_its_pinned_certificate() {
     let (certificate, key) = self_signed();
     let mut relay = Relay::with_certificate("starttls", &format!("{certificate}{key}")).await;
     for (trusted, mails) in [(self_signed().0, 0), (certificate, 1)] {
-        let config = Config { authorities_pem: Some(trusted.into()), ..relay.config() };
+        let config = Config { ca_certs_pem: Some(trusted.into()), ..relay.config() };
         assert_eq!(send(config, "miner").await.is_ok(), mails == 1);
         assert_eq!(relay.take().await.len(), mails);
     }
 }
 
 #[tokio::test]
-async fn a_local_relay_needs_no_tls_and_a_senders_name_no_quotes() {
+async fn local_relay_works_without_tls_and_sender_name_is_quoted() {
     let mut relay = Relay::start("plain").await;
     for name in ["Example Pool, Inc.", "Pool (EU)", "[XEL] Pool"] {
         let mut config = relay.config();
@@ -72,43 +72,43 @@ async fn a_local_relay_needs_no_tls_and_a_senders_name_no_quotes() {
 }
 
 #[tokio::test]
-async fn tls_at_a_port_for_starttls_names_the_setting() {
+async fn implicit_tls_on_starttls_port_suggests_setting() {
     let relay = Relay::start("starttls").await;
     let mut config = relay.config();
     config.mail.as_mut().unwrap().tls = MailTls::Implicit;
     let failure = send(config, "miner").await.unwrap_err();
-    assert!(failure.words.contains("encryption = \"starttls\""), "{failure}");
+    assert!(failure.detail.contains("encryption = \"starttls\""), "{failure}");
 }
 
 #[tokio::test]
-async fn a_relay_without_tls_or_with_a_strange_certificate_gets_nothing() {
+async fn nothing_is_sent_without_tls_or_trusted_certificate() {
     for (mode, cause) in [("plain", "STARTTLS"), ("starttls", "certificate")] {
         let mut relay = Relay::start(mode).await;
-        let config = Config { authorities_pem: None, ..relay.config() };
+        let config = Config { ca_certs_pem: None, ..relay.config() };
         let failure = send(config, "miner").await.unwrap_err();
-        assert_eq!(failure.kind, FailureKind::Later);
-        assert!(failure.words.contains(cause), "{failure}");
+        assert_eq!(failure.kind, FailureKind::Transient);
+        assert!(failure.detail.contains(cause), "{failure}");
         assert!(relay.take().await.is_empty());
     }
 }
 
 #[tokio::test]
-async fn a_refusal_has_the_relays_words_and_only_the_receivers_counts_against_it() {
+async fn only_recipient_rejections_count_against_contact() {
     let mut relay = Relay::start("starttls").await;
-    for (name, kind, words) in [
-        ("nobody", FailureKind::Refused, "550 5.1.1 <***>: Recipient address rejected"),
-        ("greylisted", FailureKind::Later, "451 4.7.1 Try again later"),
-        ("elsewhere", FailureKind::Later, "550 5.7.1 Relaying denied"),
-        ("exim", FailureKind::Later, "550 relay not permitted"),
-        ("quota", FailureKind::Later, "554 5.2.0 Daily sending limit exceeded"),
+    for (name, kind, detail) in [
+        ("nobody", FailureKind::Rejected, "550 5.1.1 <***>: Recipient address rejected"),
+        ("greylisted", FailureKind::Transient, "451 4.7.1 Try again later"),
+        ("elsewhere", FailureKind::Transient, "550 5.7.1 Relaying denied"),
+        ("exim", FailureKind::Transient, "550 relay not permitted"),
+        ("quota", FailureKind::Transient, "554 5.2.0 Daily sending limit exceeded"),
         ("filtered", FailureKind::Failed, "554 5.6.0 Content refused"),
     ] {
         let failure = send(relay.config(), name).await.unwrap_err();
-        assert_eq!((failure.kind, failure.words.as_str()), (kind, words));
+        assert_eq!((failure.kind, failure.detail.as_str()), (kind, detail));
     }
     let mut config = relay.config();
     config.mail.as_mut().unwrap().login = Some(("relay-user".into(), "wrong".into()));
     let failure = send(config, "miner").await.unwrap_err();
-    assert_eq!((failure.kind, &failure.words[..3]), (FailureKind::Later, "535"));
+    assert_eq!((failure.kind, &failure.detail[..3]), (FailureKind::Transient, "535"));
     assert!(relay.take().await.is_empty());
 }

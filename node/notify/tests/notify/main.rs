@@ -10,14 +10,14 @@ mod services;
 mod coins;
 mod contacts;
 mod guard;
-mod kills;
+mod leader_crashes;
 mod mail;
 mod outbox;
 mod simulation;
 mod telegram;
 mod texts;
+mod transports;
 mod watcher;
-mod ways;
 
 /// Reads a number from the environment and prints it so that the run can be reproduced.
 fn setting(name: &str, default: u64) -> u64 {

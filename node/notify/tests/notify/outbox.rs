@@ -9,7 +9,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, NoticeKind, SetBranding};
 use raftpool_ledger::testing;
 use raftpool_ledger::view::{ContactState, NoticeState};
-use raftpool_notify::{Sender, Service, Way};
+use raftpool_notify::{Sender, Service, Transport};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
@@ -17,27 +17,27 @@ use crate::internet::{Reply, START_MS, config, contact, contact_at};
 use crate::pool::{DAY_MINUTES, MINUTE_MS, Pool, keys, send, share};
 use crate::relay::Relay;
 
-async fn with_a_notice(way: Way) -> Pool {
-    let pool = Pool::with_account(way).await;
+async fn with_notification(transport: Transport) -> Pool {
+    let pool = Pool::with_account(transport).await;
     pool.raise(1, "rig");
     pool
 }
 
 fn contact_state(pool: &Pool) -> ContactState {
-    pool.read(|view| view.notice_settings(1)).contacts[0].state()
+    pool.read(|view| view.notification_settings(1)).contacts[0].state()
 }
 
 #[tokio::test]
-async fn a_mail_that_was_taken_without_an_answer_comes_again_with_the_same_id() {
+async fn unacknowledged_email_is_resent_with_same_id() {
     let mut relay = Relay::start("starttls").await;
     let pool = Pool::new(relay.config()).await;
-    pool.account(1, &contact_at(Way::Mail, "dropped@example.org"));
+    pool.account(1, &contact_at(Transport::Mail, "dropped@example.org"));
     pool.raise(1, "rig");
     pool.send().await;
     let first = relay.one().await;
     assert_eq!(first["headers"]["list-unsubscribe"], "<https://pool.test/off/1/1>");
     assert_eq!(first["headers"]["list-unsubscribe-post"], "List-Unsubscribe=One-Click");
-    pool.pass(1);
+    pool.advance_minutes(1);
     pool.send().await;
     assert_eq!(relay.one().await["headers"]["message-id"], first["headers"]["message-id"]);
     assert_eq!(pool.newest(1).state(), NoticeState::Sent);
@@ -46,8 +46,8 @@ async fn a_mail_that_was_taken_without_an_answer_comes_again_with_the_same_id() 
 }
 
 #[tokio::test]
-async fn the_name_in_the_branding_overrides_the_configured_name() {
-    let pool = with_a_notice(Way::Webhook).await;
+async fn branding_name_overrides_configured_name() {
+    let pool = with_notification(Transport::Webhook).await;
     pool.apply(Body::SetBranding(SetBranding {
         reason: "test".into(),
         name: Some("Acme Hash".into()),
@@ -59,12 +59,12 @@ async fn the_name_in_the_branding_overrides_the_configured_name() {
 }
 
 #[tokio::test]
-async fn three_refusals_switch_a_mailbox_off_and_the_log_never_has_it() {
+async fn three_rejections_disable_mailbox_without_logging_address() {
     let relay = Relay::start("starttls").await;
     let pool = Pool::new(relay.config()).await;
-    pool.account(1, &contact_at(Way::Mail, "nobody@example.org"));
+    pool.account(1, &contact_at(Transport::Mail, "nobody@example.org"));
     for state in [ContactState::On, ContactState::On, ContactState::Bounced] {
-        pool.pass(60);
+        pool.advance_minutes(60);
         pool.raise(1, "rig");
         pool.send().await;
         assert_eq!(contact_state(&pool), state);
@@ -74,18 +74,18 @@ async fn three_refusals_switch_a_mailbox_off_and_the_log_never_has_it() {
 }
 
 #[tokio::test]
-async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410() {
-    let pool = with_a_notice(Way::Webhook).await;
+async fn webhook_retries_back_off_for_a_day_and_stop_on_410() {
+    let pool = with_notification(Transport::Webhook).await;
     let mut pauses = Vec::new();
     loop {
         pool.internet.reply(Reply::Header(503, "retry-after", "180"));
-        assert_eq!(pool.told().await.len(), 1);
-        let notice = pool.newest(1);
-        if notice.state() != NoticeState::Waiting {
+        assert_eq!(pool.deliver_webhooks().await.len(), 1);
+        let notification = pool.newest(1);
+        if notification.state() != NoticeState::Waiting {
             break;
         }
-        pauses.push((notice.due_at_ms - pool.now_ms()) / MINUTE_MS);
-        pool.pass(*pauses.last().unwrap());
+        pauses.push((notification.due_at_ms - pool.now_ms()) / MINUTE_MS);
+        pool.advance_minutes(*pauses.last().unwrap());
     }
     assert_eq!(pauses, [3, 3, 4, 8, 16, 32, 64, 128, 240, 240, 240, 240, 240]);
     assert_eq!(contact_state(&pool), ContactState::On);
@@ -96,16 +96,16 @@ async fn a_webhook_is_tried_for_a_day_with_growing_pauses_and_never_after_a_410(
 }
 
 #[tokio::test]
-async fn an_sms_is_tried_again_only_when_it_has_surely_not_gone() {
-    let pool = with_a_notice(Way::Sms).await;
+async fn sms_is_retried_only_if_definitely_unsent() {
+    let pool = with_notification(Transport::Sms).await;
     pool.internet.reply(Reply::Json(200, json!({ "messages": [{ "status": "1" }] })));
     pool.internet.reply(Reply::Drop);
     for expected in
         [(1, NoticeState::Waiting), (1, NoticeState::Unknown), (0, NoticeState::Unknown)]
     {
         pool.send().await;
-        assert_eq!(pool.fate(1), expected);
-        pool.pass(60);
+        assert_eq!(pool.delivery_outcome(1), expected);
+        pool.advance_minutes(60);
     }
 }
 
@@ -114,98 +114,99 @@ async fn sms_beyond_the_pools_budget_are_not_sent() {
     let mut config = config();
     config.sms.as_mut().unwrap().daily_max = 3;
     let pool = Pool::new(config).await;
-    (1..=5).for_each(|user| pool.account(user, &contact(Way::Sms)));
-    pool.pass(DAY_MINUTES);
+    (1..=5).for_each(|user| pool.account(user, &contact(Transport::Sms)));
+    pool.advance_minutes(DAY_MINUTES);
     (1..=5).for_each(|user| pool.raise(user, "rig"));
     pool.send().await;
-    assert_eq!(pool.fate(5), (3, NoticeState::Dropped));
+    assert_eq!(pool.delivery_outcome(5), (3, NoticeState::Dropped));
 }
 
 #[tokio::test]
-async fn quiet_hours_follow_the_zone_into_summer_time_and_let_a_log_in_through() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn quiet_hours_follow_dst_and_exempt_login_alerts() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     pool.change(1, Change::SetTimeZone("Europe/Berlin".into()));
     // Daylight saving time skips 02:30 on this night.
     let hours = QuietHours { from_minute: 22 * 60, until_minute: 150 };
     pool.change(1, Change::SetQuietHours(hours));
-    pool.pass(9 * 60);
+    pool.advance_minutes(9 * 60);
     pool.raise(1, "a");
     pool.apply(testing::log_in(1, CredentialKind::Session, "another"));
     let log_in = "New login as user1 | Login on 30 Mar 22:00 CET with test. If this was not you, \
                   secure your account.";
-    assert_eq!(pool.told().await, [log_in]);
-    pool.pass(4 * 60 - 1);
+    assert_eq!(pool.deliver_webhooks().await, [log_in]);
+    pool.advance_minutes(4 * 60 - 1);
     pool.raise(1, "b");
-    assert!(pool.told().await.is_empty());
-    pool.pass(1);
+    assert!(pool.deliver_webhooks().await.is_empty());
+    pool.advance_minutes(1);
     let both = "Offline: a and 1 more | Worker a (...miner1) has not submitted a share since 30 \
                 Mar 22:00 CET.\nWorker b (...miner1) has not submitted a share since 31 Mar 01:59 \
                 CET.";
-    assert_eq!(pool.told().await, [both]);
+    assert_eq!(pool.deliver_webhooks().await, [both]);
 }
 
 #[tokio::test]
-async fn a_follower_sends_nothing_and_a_leader_without_the_key_loses_nothing() {
-    let pool = with_a_notice(Way::Sms).await;
+async fn notification_stays_queued_on_follower_or_without_key() {
+    let pool = with_notification(Transport::Sms).await;
     pool.elect(2);
     pool.send().await;
     pool.elect(1);
-    pool.pass(2);
+    pool.advance_minutes(2);
     send(Service { keys: keys(2), ..pool.service() }).await;
     assert!(pool.internet.take().is_empty());
     pool.assert_metric("oldest_due_seconds 120");
     pool.assert_metric("waiting 1");
-    pool.pass(10);
+    pool.advance_minutes(10);
     pool.send().await;
     assert_eq!(pool.newest(1).state(), NoticeState::Sent);
 }
 
 #[tokio::test]
-async fn a_receiver_that_never_answers_keeps_nobody_else_waiting() {
+async fn unresponsive_recipient_does_not_block_others() {
     let pool = Pool::new(config()).await;
-    pool.account(1, &contact_at(Way::Webhook, "https://slow.test/"));
-    pool.account(2, &contact(Way::Webhook));
+    pool.account(1, &contact_at(Transport::Webhook, "https://slow.test/"));
+    pool.account(2, &contact(Transport::Webhook));
     let mut sender = Sender::new(pool.service().into());
     for user in [1, 1, 2] {
         pool.raise(user, "rig");
         sender.send_due(Duration::ZERO).await.unwrap();
     }
     pool.internet.wait_for(|seen| seen.header("host") == "hook.test").await;
-    let slow = pool.read(|view| view.user_notices(1, None, 9));
-    let claims: Vec<_> = slow.iter().map(|notice| (notice.tries, notice.is_claimed)).collect();
+    let slow = pool.read(|view| view.user_notifications(1, None, 9));
+    let claims: Vec<_> =
+        slow.iter().map(|notification| (notification.tries, notification.is_claimed)).collect();
     assert_eq!(claims, [(0, false), (1, true)]);
 }
 
 #[tokio::test]
-async fn a_line_full_of_one_way_hides_no_other() {
+async fn backlog_on_one_transport_does_not_starve_others() {
     let pool = Pool::new(config()).await;
     let last = 1_100;
     for user in 1..last {
         // Registrations per day are limited.
-        pool.pass(2);
-        pool.account(user, &contact_at(Way::Ntfy, "https://slow.test/rigs"));
+        pool.advance_minutes(2);
+        pool.account(user, &contact_at(Transport::Ntfy, "https://slow.test/rigs"));
         pool.raise(user, "rig");
     }
-    pool.account(last, &contact(Way::Webhook));
+    pool.account(last, &contact(Transport::Webhook));
     pool.raise(last, "rig");
     let mut sender = Sender::new(pool.service().into());
     for tries in [0, 1] {
         sender.send_due(Duration::ZERO).await.unwrap();
         assert_eq!(pool.newest(last).tries, tries);
-        pool.pass(1);
+        pool.advance_minutes(1);
     }
 }
 
 #[tokio::test]
-async fn housekeeping_forgets_old_notices_and_idle_accounts_and_else_proposes_nothing() {
-    let pool = with_a_notice(Way::Webhook).await;
+async fn sweep_prunes_old_notifications_and_idle_accounts_when_due() {
+    let pool = with_notification(Transport::Webhook).await;
     pool.send().await;
     let before = pool.cluster.proposal_count();
     pool.service().sweep().await.unwrap();
     pool.send().await;
     assert_eq!(pool.cluster.proposal_count(), before);
     for (days, is_kept) in [(8, true), (800, true), (8, false)] {
-        pool.pass(days * DAY_MINUTES);
+        pool.advance_minutes(days * DAY_MINUTES);
         pool.service().sweep().await.unwrap();
         let left = pool.read(|view| Ok((view.outbox()?.notices, view.user(1)?.is_some())));
         assert_eq!(left, (0, is_kept));
@@ -213,8 +214,8 @@ async fn housekeeping_forgets_old_notices_and_idle_accounts_and_else_proposes_no
 }
 
 #[tokio::test]
-async fn the_loops_begin_with_the_lead_greet_a_chat_and_tell_of_a_block() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn new_leader_replies_to_chat_and_reports_block() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     pool.switch_on(1, NoticeKind::BlockFound);
     let start = json!({ "update_id": 41, "message": { "chat": { "id": -77 }, "text": "/start" } });
     pool.internet.reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));

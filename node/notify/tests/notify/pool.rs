@@ -14,22 +14,24 @@ use raftpool_ledger::command::{Channel, Command, Fact, Finding, NoticeKind, Rais
 use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notice, NoticeState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
-use raftpool_notify::{Alarm, Config, Contact, Host, Metrics, Sender, Service, Way, Ways};
+use raftpool_notify::{
+    Alarm, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
+};
 use raftpool_secrets::{Keyring, Purpose};
 
-use crate::internet::{DEADLINE, Internet, config, contact};
+use crate::internet::{DEADLINE, FakeInternet, config, contact};
 
 pub const MINUTE_MS: u64 = 60_000;
 pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
-pub struct Program {
+pub struct FakeHost {
     /// A coin without an entry has unknown alarms.
     pub alarms: Mutex<BTreeMap<CoinId, Vec<Alarm>>>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
 }
 
-impl Host for Program {
+impl Host for FakeHost {
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
         Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
     }
@@ -49,20 +51,20 @@ impl Host for Program {
 
 pub struct Pool {
     pub cluster: Arc<MemoryCluster>,
-    pub internet: Arc<Internet>,
-    pub program: Arc<Program>,
-    ways: Arc<Ways>,
+    pub internet: Arc<FakeInternet>,
+    pub host: Arc<FakeHost>,
+    transports: Arc<Transports>,
     registry: Registry,
     metrics: Metrics,
 }
 
 impl Pool {
     pub async fn new(config: Config) -> Self {
-        let (internet, registry) = (Internet::start().await, Registry::new());
+        let (internet, registry) = (FakeInternet::start().await, Registry::new());
         let pool = Self {
             cluster: Arc::default(),
-            program: Arc::default(),
-            ways: Arc::new(internet.ways(config)),
+            host: Arc::default(),
+            transports: Arc::new(internet.transports(config)),
             metrics: Metrics::new(&registry).unwrap(),
             internet,
             registry,
@@ -73,9 +75,9 @@ impl Pool {
     }
 
     /// Creates a pool whose account 1 has a contact on `transport`.
-    pub async fn with_account(way: Way) -> Self {
+    pub async fn with_account(transport: Transport) -> Self {
         let pool = Self::new(config()).await;
-        pool.account(1, &contact(way));
+        pool.account(1, &contact(transport));
         pool
     }
 
@@ -83,9 +85,9 @@ impl Pool {
         Service {
             cluster: self.cluster.clone(),
             clock: self.internet.clock.clone(),
-            ways: self.ways.clone(),
+            transports: self.transports.clone(),
             keys: keys(1),
-            host: self.program.clone(),
+            host: self.host.clone(),
             url: Some("https://pool.test/".into()),
             metrics: self.metrics.clone(),
         }
@@ -95,7 +97,7 @@ impl Pool {
         self.internet.clock.now_ms()
     }
 
-    pub fn pass(&self, minutes: u64) {
+    pub fn advance_minutes(&self, minutes: u64) {
         self.internet.clock.0.fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
     }
 
@@ -126,7 +128,7 @@ impl Pool {
     }
 
     pub fn batch_in(&self, coin: CoinId, shares: Vec<Share>) -> Body {
-        let last = self.read(|view| view.in_coin(coin, |view| view.batches_of_node(1)));
+        let last = self.read(|view| view.in_coin(coin, |view| view.batch_position(1)));
         testing::credit_shares(last.unwrap_or_default().1 + 1, shares)
     }
 
@@ -141,13 +143,13 @@ impl Pool {
             None => contact.to.clone(),
         };
         let sealed = keys(1).seal(Purpose::CONTACT, &user.to_be_bytes(), plain.as_bytes(), [0; 32]);
-        let channel = match contact.way {
-            Way::Mail => Channel::Email,
-            Way::Sms => Channel::Sms,
-            Way::Webhook => Channel::Webhook,
-            Way::Telegram => Channel::Telegram,
-            Way::Discord => Channel::Discord,
-            Way::Ntfy => Channel::Ntfy,
+        let channel = match contact.transport {
+            Transport::Mail => Channel::Email,
+            Transport::Sms => Channel::Sms,
+            Transport::Webhook => Channel::Webhook,
+            Transport::Telegram => Channel::Telegram,
+            Transport::Discord => Channel::Discord,
+            Transport::Ntfy => Channel::Ntfy,
         };
         self.apply(testing::add_contact(&name, user, channel, &sealed));
         self.apply(testing::confirm_contact(user, user));
@@ -158,7 +160,7 @@ impl Pool {
     }
 
     pub fn switch_on(&self, user: u64, kind: NoticeKind) {
-        self.apply(testing::switch_notices(&session(user), kind, true));
+        self.apply(testing::set_notifications(&session(user), kind, true));
     }
 
     /// Raises a notification that `worker` has been offline since the current time.
@@ -182,23 +184,23 @@ impl Pool {
     }
 
     /// Sends all due notifications and returns the title and text of each webhook received.
-    pub async fn told(&self) -> Vec<String> {
+    pub async fn deliver_webhooks(&self) -> Vec<String> {
         self.send().await;
         let bodies = self.internet.take().into_iter().map(|seen| seen.fields());
-        let told = bodies.map(|body| {
+        let deliver_webhooks = bodies.map(|body| {
             ["title", "text"].map(|part| body["data"][part].as_str().unwrap()).join(" | ")
         });
-        told.collect()
+        deliver_webhooks.collect()
     }
 
     /// Returns the number of requests received since the last check, and the state of the account's
     /// newest notification.
-    pub fn fate(&self, user: u64) -> (usize, NoticeState) {
+    pub fn delivery_outcome(&self, user: u64) -> (usize, NoticeState) {
         (self.internet.take().len(), self.newest(user).state())
     }
 
     pub fn newest(&self, user: u64) -> Notice {
-        self.read(|view| view.user_notices(user, None, 1)).remove(0)
+        self.read(|view| view.user_notifications(user, None, 1)).remove(0)
     }
 
     #[track_caller]
@@ -211,7 +213,7 @@ impl Pool {
 pub async fn send(service: Service) {
     let mut sender = Sender::new(service.into());
     sender.send_due(DEADLINE).await.unwrap();
-    sender.land().await;
+    sender.drain().await;
 }
 
 pub fn keys(id: u8) -> Arc<Keyring> {

@@ -17,13 +17,13 @@ pub struct Relay {
 
 impl Relay {
     pub async fn start(mode: &str) -> Self {
-        let both = CERTIFICATE.cert.pem() + &CERTIFICATE.signing_key.serialize_pem();
-        Self::with_certificate(mode, &both).await
+        let cert_and_key = CERTIFICATE.cert.pem() + &CERTIFICATE.signing_key.serialize_pem();
+        Self::with_certificate(mode, &cert_and_key).await
     }
 
-    pub async fn with_certificate(mode: &str, both: &str) -> Self {
+    pub async fn with_certificate(mode: &str, cert_and_key: &str) -> Self {
         let pem = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&pem, both).unwrap();
+        std::fs::write(&pem, cert_and_key).unwrap();
         let mut process = Command::new("/usr/bin/python3")
             .args(["-c", include_str!("smtp_server.py"), mode])
             .args([pem.path(), pem.path()])

@@ -11,7 +11,7 @@
 
 use serde_json::{Value, json};
 
-use crate::internet::Seen;
+use crate::internet::RecordedRequest;
 
 pub const TWILIO_SID: &str = "AC00000000000000000000000000000000";
 pub const BOT_TOKEN: &str = "424242:bot-token";
@@ -59,7 +59,7 @@ const NTFY: &[Field] = &[
 ];
 
 /// Returns the service's success response, or the validation error.
-pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
+pub fn respond(seen: &RecordedRequest) -> Result<(u16, Value), String> {
     let bot = |method| format!("/bot{BOT_TOKEN}/{method}");
     let success = match seen.header("host") {
         "twilio.test" => {
@@ -94,18 +94,23 @@ pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
     Ok((200, success))
 }
 
-fn check(seen: &Seen, path: &str, content_type: &str, fields: &[Field]) -> Result<(), String> {
+fn check(
+    seen: &RecordedRequest,
+    path: &str,
+    content_type: &str,
+    fields: &[Field],
+) -> Result<(), String> {
     let head = (seen.method.as_str(), seen.path.as_str(), seen.header("content-type"));
     if head != ("POST", path, content_type) {
         return Err(format!("not described: {head:?}"));
     }
-    let mut given = seen.fields().as_object().unwrap().clone();
-    for (name, is_required, is_right) in fields {
-        if !given.remove(*name).map_or(!is_required, |value| is_right(&value)) {
+    let mut actual = seen.fields().as_object().unwrap().clone();
+    for (name, is_required, is_valid) in fields {
+        if !actual.remove(*name).map_or(!is_required, |value| is_valid(&value)) {
             return Err(format!("wrong or missing: {name}"));
         }
     }
-    given.keys().next().map_or(Ok(()), |name| Err(format!("not described: {name}")))
+    actual.keys().next().map_or(Ok(()), |name| Err(format!("not described: {name}")))
 }
 
 pub fn text(value: &Value) -> &str {

@@ -12,7 +12,7 @@ use crate::internet::{Reply, config};
 use crate::pool::{Pool, keys, session};
 
 #[tokio::test]
-async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
+async fn start_link_verifies_only_first_chat_with_valid_token() {
     let pool = Pool::new(config()).await;
     pool.apply(testing::register_user(1, &session(1), &session(1)));
     let (keys, user) = (keys(1), 1_u64.to_be_bytes());
@@ -42,7 +42,7 @@ async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
     }
     stop.cancel();
     running.await.unwrap();
-    let contact = pool.read(|view| view.notice_settings(1)).contacts.remove(0);
+    let contact = pool.read(|view| view.notification_settings(1)).contacts.remove(0);
     assert_eq!((contact.state(), contact.wrong_codes), (ContactState::On, 0));
     let chat = keys.open(Purpose::CONTACT, &user, &contact.sealed).unwrap();
     assert_eq!(chat, b"22");

@@ -5,7 +5,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ConfirmPayout, HoldAddress, Payee, ReservePayout, SignPayout};
 use raftpool_ledger::testing;
 use raftpool_ledger::text::is_plain;
-use raftpool_notify::{Message, Way};
+use raftpool_notify::{Message, Transport};
 
 use crate::internet::contact;
 use crate::pool::{Pool, address, share};
@@ -13,27 +13,28 @@ use crate::relay::Relay;
 use crate::services::text;
 
 const HOSTILE: &str = "=1+1\r\nBcc: x\r\n.\r\n\0\u{1b}\u{202e}<b>*ä*[a](evil.example)@everyone\"&to=1 =?utf-8?q?=0A?=";
-const SHOWN: &str = "=1+1  Bcc: x  .    <b>*ä*[a](evil[.]example)@everyone\"&to=1 =?utf-8?q?=0A?=";
+const SANITIZED: &str =
+    "=1+1  Bcc: x  .    <b>*ä*[a](evil[.]example)@everyone\"&to=1 =?utf-8?q?=0A?=";
 
 #[tokio::test]
-async fn a_workers_name_stays_text_in_every_way() {
+async fn hostile_worker_name_is_escaped_on_every_transport() {
     let mut relay = Relay::start("starttls").await;
     let pool = Pool::new(relay.config()).await;
-    for (user, way) in (1..).zip(Way::ALL) {
-        pool.account(user, &contact(way));
+    for (user, transport) in (1..).zip(Transport::ALL) {
+        pool.account(user, &contact(transport));
         pool.raise(user, HOSTILE);
         pool.send().await;
-        let got = match way {
-            Way::Mail => relay.one().await,
+        let got = match transport {
+            Transport::Mail => relay.one().await,
             _ => pool.internet.one().fields(),
         };
-        let title = format!("Pool: Offline: {SHOWN}");
+        let title = format!("Pool: Offline: {SANITIZED}");
         let line = format!(
-            "Worker {SHOWN} (...miner{user}) has not submitted a share since 30 Mar 12:00 UTC."
+            "Worker {SANITIZED} (...miner{user}) has not submitted a share since 30 Mar 12:00 UTC."
         );
         let linked = format!("{line}\n\nhttps://pool.test/miner/xel:miner{user}");
-        match way {
-            Way::Mail => {
+        match transport {
+            Transport::Mail => {
                 assert_eq!(got["headers"]["subject"], title.replace("=?", "= ?"));
                 let text = format!(
                     "{linked}\n\nYou received this email because of your account's notification \
@@ -42,28 +43,30 @@ async fn a_workers_name_stays_text_in_every_way() {
                 assert_eq!([&got["to"], &got["text"]], ["miner@example.org", &text]);
                 assert!(got["headers"]["bcc"].is_null() && got["is_ascii"] == true);
             }
-            Way::Sms => {
+            Transport::Sms => {
                 let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "?");
                 assert!(text(&got["text"]).starts_with(&narrow), "{got}");
                 assert_eq!(got["to"], "447700900123");
             }
-            Way::Webhook => {
+            Transport::Webhook => {
                 assert_eq!(got["data"]["text"], line);
-                assert_eq!(got["data"]["facts"][0]["worker"], SHOWN.replace("[.]", "."));
+                assert_eq!(got["data"]["facts"][0]["worker"], SANITIZED.replace("[.]", "."));
             }
-            Way::Telegram => assert_eq!(got["text"], format!("{title}\n{linked}")),
-            Way::Discord => {
+            Transport::Telegram => assert_eq!(got["text"], format!("{title}\n{linked}")),
+            Transport::Discord => {
                 let content = text(&got["content"]);
                 assert!(content.contains(r"\<b\>\*ä\*\[a\](evil\[.\]example)\@everyone"));
                 assert_eq!(content.replace('\\', ""), format!("{title}\n{linked}"));
                 assert_eq!(got["allowed_mentions"].to_string(), r#"{"parse":[]}"#);
             }
-            Way::Ntfy => assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line]),
+            Transport::Ntfy => {
+                assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line])
+            }
         }
     }
     // Messages sent directly do not pass through the ledger.
     let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
-    pool.service().ways.send(&contact(Way::Mail), &message).await.unwrap();
+    pool.service().transports.send(&contact(Transport::Mail), &message).await.unwrap();
     let mail = relay.one().await;
     assert!(is_plain(text(&mail["headers"]["subject"])));
     assert_eq!(text(&mail["text"]).split('\n').filter(|line| is_plain(line)).count(), 4);
@@ -108,24 +111,24 @@ pub async fn pay(pool: &Pool, coin: CoinId, miner: &str, number: u8) {
 }
 
 #[tokio::test]
-async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
-    let pool = Pool::with_account(Way::Webhook).await;
+async fn payouts_are_batched_hourly_and_hold_is_reported() {
+    let pool = Pool::with_account(Transport::Webhook).await;
     pool.apply(testing::record_block([1; 32], 9, share(1, "rig")));
     pool.apply(testing::settle_block([1; 32], 100_000, 9));
-    let mut told = Vec::new();
+    let mut received = Vec::new();
     for number in 1..=3 {
         pay(&pool, CoinId::DEFAULT, &address(1), number).await;
-        told.extend(pool.told().await);
-        pool.pass(20);
+        received.extend(pool.deliver_webhooks().await);
+        pool.advance_minutes(20);
     }
-    told.extend(pool.told().await);
+    received.extend(pool.deliver_webhooks().await);
     pool.apply(Body::HoldAddress(HoldAddress {
         miner: address(1),
         is_held: true,
         reason: "test".into(),
     }));
     pool.service().sweep().await.unwrap();
-    told.extend(pool.told().await);
+    received.extend(pool.deliver_webhooks().await);
     let paid = |minute: &str, payout: &str| {
         let link = format!("https://explorer.test/xelis/{}", payout.repeat(32));
         format!("Paid 0.00002 XEL to ...miner1 on 30 Mar 12:{minute} UTC. Transaction: {link}")
@@ -136,5 +139,5 @@ async fn the_payouts_of_an_hour_are_one_notice_and_a_hold_is_told() {
         "Payouts on hold | Payouts to ...miner1 were put on hold on 30 Mar 13:00 UTC. The \
          balance is kept.",
     ];
-    assert_eq!(told, expected);
+    assert_eq!(received, expected);
 }

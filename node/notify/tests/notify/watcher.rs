@@ -9,7 +9,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::testing;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
-use raftpool_notify::{Alarm, AlarmWatch, Watcher, Way};
+use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
 
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
@@ -23,14 +23,14 @@ struct Farm {
     pool: Pool,
     watcher: Watcher,
     /// Reported with each minute's shares.
-    refusals: Vec<WorkerReport>,
+    rejections: Vec<WorkerReport>,
 }
 
 impl Farm {
-    async fn of(accounts: u64) -> Self {
+    async fn with_accounts(accounts: u64) -> Self {
         let pool = Pool::new(config()).await;
-        (1..=accounts).for_each(|user| pool.account(user, &contact(Way::Webhook)));
-        Self { watcher: Watcher::new(pool.service().into()), pool, refusals: Vec::new() }
+        (1..=accounts).for_each(|user| pool.account(user, &contact(Transport::Webhook)));
+        Self { watcher: Watcher::new(pool.service().into()), pool, rejections: Vec::new() }
     }
 
     fn change_leader(&mut self) {
@@ -49,41 +49,43 @@ impl Farm {
 
     /// Runs for `minutes` and returns the notifications received, each prefixed with its minute.
     async fn run(&mut self, minutes: u64, rigs: &[Rig<'_>]) -> Vec<String> {
-        let mut told = Vec::new();
+        let mut received = Vec::new();
         for minute in 1..=minutes {
             let shares = rigs.iter().flat_map(|&(user, name, rate)| vec![share(user, name); rate]);
             if let Body::CreditShares(mut batch) = self.pool.batch(shares.collect())
                 && !rigs.is_empty()
             {
-                batch.workers = self.refusals.clone();
+                batch.workers = self.rejections.clone();
                 self.pool.apply(Body::CreditShares(batch));
             }
-            self.pool.pass(1);
-            self.watcher.look().await.unwrap();
-            told.extend(self.pool.told().await.iter().map(|text| format!("{minute}: {text}")));
+            self.pool.advance_minutes(1);
+            self.watcher.poll().await.unwrap();
+            received.extend(
+                self.pool.deliver_webhooks().await.iter().map(|text| format!("{minute}: {text}")),
+            );
         }
-        told
+        received
     }
 }
 
-pub fn make_operator(pool: &Pool) {
+pub fn grant_operator_role(pool: &Pool) {
     pool.apply(testing::manage_user(1, Action::SetRole(Role::Viewer.into())));
 }
 
 #[tokio::test]
-async fn a_strong_worker_is_missed_within_minutes_a_weak_one_later_and_each_once() {
-    let mut farm = Farm::of(1).await;
+async fn fast_worker_is_reported_offline_before_slow_one_and_once() {
+    let mut farm = Farm::with_accounts(1).await;
     farm.pool.switch_on(1, NoticeKind::WorkerBack);
     farm.pool.switch_on(1, NoticeKind::LowWork);
     assert_eq!(farm.run(120, &[(1, "strong", 12), (1, "weak", 1)]).await, NOTHING);
     farm.pool.assert_metric("watched_workers 3");
-    let silent = [
+    let offline_alerts = [
         "4: Offline: strong | Worker strong (...miner1) has not submitted a share since 30 Mar \
          13:59 UTC.",
         "27: Offline: weak | Worker weak (...miner1) has not submitted a share since 30 Mar 13:59 \
          UTC.",
     ];
-    assert_eq!(farm.run(30, &[]).await, silent);
+    assert_eq!(farm.run(30, &[]).await, offline_alerts);
     farm.change_leader();
     let before = farm.pool.cluster.proposal_count();
     assert_eq!(farm.run(45, &[]).await, NOTHING);
@@ -95,24 +97,24 @@ async fn a_strong_worker_is_missed_within_minutes_a_weak_one_later_and_each_once
 }
 
 #[tokio::test]
-async fn a_new_worker_is_offline_and_reported_five_minutes_after_its_last_share() {
+async fn new_worker_is_reported_five_minutes_after_last_share() {
     for minutes_before in [30, 34, 39, 58] {
-        let mut farm = Farm::of(1).await;
+        let mut farm = Farm::with_accounts(1).await;
         farm.run(minutes_before, &[]).await;
         // Each run ends a minute after its last share.
         assert_eq!(farm.run(3, &[(1, "new", 12)]).await, NOTHING);
         assert_eq!(farm.run(3, &[]).await, NOTHING);
         assert_eq!(farm.presence("new"), Presence::Online);
-        let [told] = farm.run(1, &[]).await.try_into().unwrap();
-        assert!(told.starts_with("1: Offline: new"), "{told}");
+        let [received] = farm.run(1, &[]).await.try_into().unwrap();
+        assert!(received.starts_with("1: Offline: new"), "{received}");
         assert_eq!(farm.presence("new"), Presence::Offline);
         farm.pool.assert_metric("offline_workers 2");
     }
 }
 
 #[tokio::test]
-async fn a_new_slow_worker_whose_first_shares_came_together_is_not_reported() {
-    let mut farm = Farm::of(1).await;
+async fn new_slow_worker_with_initial_burst_is_not_reported() {
+    let mut farm = Farm::with_accounts(1).await;
     farm.run(34, &[]).await;
     farm.run(1, &[(1, "slow", 4)]).await;
     assert_eq!(farm.run(13, &[]).await, NOTHING);
@@ -122,7 +124,7 @@ async fn a_new_slow_worker_whose_first_shares_came_together_is_not_reported() {
 
 #[tokio::test]
 async fn a_banned_worker_is_reported_as_banned() {
-    let mut farm = Farm::of(1).await;
+    let mut farm = Farm::with_accounts(1).await;
     farm.run(20, &[(1, "rig", 1)]).await;
     farm.pool.apply(Body::BanWorker(BanWorker {
         miner: address(1),
@@ -136,33 +138,33 @@ async fn a_banned_worker_is_reported_as_banned() {
 }
 
 #[tokio::test]
-async fn a_longer_share_interval_is_not_reported_as_silence_and_a_stop_still_is() {
-    let mut farm = Farm::of(1).await;
+async fn longer_share_interval_delays_offline_report() {
+    let mut farm = Farm::with_accounts(1).await;
     farm.run(120, &[(1, "rig", 12)]).await;
-    *farm.pool.program.share_intervals_ms.lock() = [(CoinId::DEFAULT, 120_000)].into();
+    *farm.pool.host.share_intervals_ms.lock() = [(CoinId::DEFAULT, 120_000)].into();
     assert_eq!(farm.run(38, &[]).await, NOTHING);
-    let [told] = farm.run(3, &[]).await.try_into().unwrap();
-    assert!(told.contains("Offline: rig"), "{told}");
+    let [received] = farm.run(3, &[]).await.try_into().unwrap();
+    assert!(received.contains("Offline: rig"), "{received}");
 }
 
 #[tokio::test]
-async fn a_new_leader_gives_miners_time_and_a_farm_that_stops_is_one_notice() {
-    let mut farm = Farm::of(1).await;
+async fn stopped_farm_sends_one_notification_after_leader_grace() {
+    let mut farm = Farm::with_accounts(1).await;
     let names: Vec<_> = (0..600).map(|number| format!("rig{number:03}")).collect();
     let rigs: Vec<_> = names.iter().map(|name| (1, name.as_str(), 6)).collect();
     farm.run(10, &rigs).await;
-    farm.pool.pass(30);
+    farm.pool.advance_minutes(30);
     farm.change_leader();
-    let [told] = farm.run(13, &[]).await.try_into().unwrap();
-    assert!(told.starts_with("11: Offline: rig000 and 599 more |"), "{told}");
-    assert!(told.ends_with("\nAnd 590 more."), "{told}");
+    let [received] = farm.run(13, &[]).await.try_into().unwrap();
+    assert!(received.starts_with("11: Offline: rig000 and 599 more |"), "{received}");
+    assert!(received.ends_with("\nAnd 590 more."), "{received}");
 }
 
 #[tokio::test]
-async fn low_work_is_told_of_a_worker_and_of_a_group_too_weak_to_be_judged_one_by_one() {
-    let mut farm = Farm::of(2).await;
+async fn low_hashrate_is_reported_for_worker_and_group_of_slow_workers() {
+    let mut farm = Farm::with_accounts(2).await;
     (1..=2).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
-    farm.pool.apply(testing::make_group(&session(2), 7, "Cellar", &["c"]));
+    farm.pool.apply(testing::create_group(&session(2), 7, "Cellar", &["c"]));
     let rigs = |strong, weak| {
         let cellar = ["c1", "c2", "c3", "c4"].map(|name| (2, name, weak));
         [&[(1, "rig", strong)][..], &cellar].concat()
@@ -179,68 +181,70 @@ async fn low_work_is_told_of_a_worker_and_of_a_group_too_weak_to_be_judged_one_b
 }
 
 #[tokio::test]
-async fn refusals_are_told_unless_they_are_the_pools_own() {
-    let mut farm = Farm::of(1).await;
+async fn rejections_are_reported_unless_caused_by_pool() {
+    let mut farm = Farm::with_accounts(1).await;
     farm.pool.switch_on(1, NoticeKind::Refusals);
-    let told = "10: Rejected shares: rig | Worker rig (...miner1) has had 40 of 160 shares \
+    let received = "10: Rejected shares: rig | Worker rig (...miner1) has had 40 of 160 shares \
                 rejected since 30 Mar 13:00 UTC.";
-    for (reason, expected) in [(RejectReason::NoQuorum, &[][..]), (RejectReason::Stale, &[told])] {
+    for (reason, expected) in
+        [(RejectReason::NoQuorum, &[][..]), (RejectReason::Stale, &[received])]
+    {
         let rejects = vec![RejectCount { reason: reason.into(), count: 4 }];
-        farm.refusals =
+        farm.rejections =
             vec![WorkerReport { miner: address(1), worker: "rig".into(), difficulty: 0, rejects }];
         assert_eq!(farm.run(60, &[(1, "rig", 12)]).await, expected);
     }
 }
 
 #[tokio::test]
-async fn a_pool_that_was_down_for_ten_minutes_sends_one_notice() {
+async fn ten_minute_pool_outage_sends_one_notification() {
     let rigs: Vec<_> = (1..=8).map(|user| (user, "rig", 12)).collect();
     for (minutes_before, has_leader) in
         [(70, true), (73, true), (75, true), (77, true), (75, false)]
     {
-        let mut farm = Farm::of(8).await;
-        make_operator(&farm.pool);
+        let mut farm = Farm::with_accounts(8).await;
+        grant_operator_role(&farm.pool);
         (1..=8).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
-        let mut told = farm.run(minutes_before, &rigs).await;
+        let mut received = farm.run(minutes_before, &rigs).await;
         if has_leader {
-            told.extend(farm.run(10, &[]).await);
+            received.extend(farm.run(10, &[]).await);
         } else {
-            farm.pool.pass(10);
+            farm.pool.advance_minutes(10);
             farm.change_leader();
         }
         // One worker does not return, and its owner is notified.
-        told.extend(farm.run(45, &rigs[..7]).await);
+        received.extend(farm.run(45, &rigs[..7]).await);
         farm.change_leader();
-        told.extend(farm.run(2, &rigs[..7]).await);
-        let [pool, worker] = told.try_into().unwrap();
+        received.extend(farm.run(2, &rigs[..7]).await);
+        let [pool, worker] = received.try_into().unwrap();
         assert!(pool.contains("Alert: pool hashrate dropped"), "{pool}");
         assert!(worker.contains("Worker rig (...miner8) has not submitted a share"), "{worker}");
     }
 }
 
 #[tokio::test]
-async fn operators_hear_once_of_an_alarm_that_lasts_and_of_its_end() {
-    let pool = Farm::of(2).await.pool;
-    make_operator(&pool);
+async fn persistent_alarm_and_its_resolution_are_reported_once() {
+    let pool = Farm::with_accounts(2).await.pool;
+    grant_operator_role(&pool);
     let alarm = Alarm { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
-    let mut told = Vec::new();
+    let mut received = Vec::new();
     // One string per leader, with the alarm's state at each poll: active (`+`), inactive (`-`) or
     // unknown (`?`).
-    for looks in ["+--+++", "-++??-+", "---"] {
+    for states in ["+--+++", "-++??-+", "---"] {
         pool.elect(1);
-        let mut watch = AlarmWatch::new(pool.service().into());
-        for look in looks.chars() {
-            let alarms = vec![alarm.clone(); usize::from(look == '+')];
-            let known = (look != '?').then_some((CoinId::DEFAULT, alarms));
-            *pool.program.alarms.lock() = known.into_iter().collect();
-            watch.look().await.unwrap();
-            told.extend(pool.told().await);
-            pool.pass(1);
+        let mut watch = AlarmWatcher::new(pool.service().into());
+        for state in states.chars() {
+            let alarms = vec![alarm.clone(); usize::from(state == '+')];
+            let known = (state != '?').then_some((CoinId::DEFAULT, alarms));
+            *pool.host.alarms.lock() = known.into_iter().collect();
+            watch.poll().await.unwrap();
+            received.extend(pool.deliver_webhooks().await);
+            pool.advance_minutes(1);
         }
     }
     let expected = [
         "Alert: DaemonDown/2 | Since 30 Mar 12:03 UTC: no answer",
         "Alert resolved: DaemonDown/2 | Resolved on 30 Mar 12:14 UTC: no answer",
     ];
-    assert_eq!(told, expected);
+    assert_eq!(received, expected);
 }

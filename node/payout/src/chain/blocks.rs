@@ -1,26 +1,26 @@
 //! Determines the outcome of a pool block from a daemon's view of it. The decision is a pure
 //! function, so that every case can be tested.
 
-mod opinions;
+mod cross_check;
 
 use raftpool_coin::payout::{ChainBlock, OrderedBlock};
 use raftpool_ledger::view::Block;
 
 use super::Tip;
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The range of the chain that is final and not pruned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Stable {
+struct StableRange {
     height: u64,
     topoheight: u64,
     /// Blocks below this position may have been pruned.
     pruned_topoheight: u64,
 }
 
-impl Stable {
-    fn of(tip: &Tip) -> Self {
+impl StableRange {
+    fn from_tip(tip: &Tip) -> Self {
         Self {
             height: tip.stable_height,
             topoheight: tip.stable_topoheight,
@@ -28,8 +28,8 @@ impl Stable {
         }
     }
 
-    fn of_both(one: &Tip, other: &Tip) -> Self {
-        let (one, other) = (Self::of(one), Self::of(other));
+    fn intersection(one: &Tip, other: &Tip) -> Self {
+        let (one, other) = (Self::from_tip(one), Self::from_tip(other));
         Self {
             height: one.height.min(other.height),
             topoheight: one.topoheight.min(other.topoheight),
@@ -40,9 +40,9 @@ impl Stable {
 
 /// The parameters for evaluating a block.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Rules<'a> {
+pub(crate) struct BlockRules<'a> {
     /// The range in which the daemon's view is final.
-    tip: Stable,
+    tip: StableRange,
     /// The address that pool blocks pay.
     pool_address: &'a str,
     /// Earlier blocks pay a former wallet, which a coin may be unable to recognize.
@@ -53,13 +53,13 @@ pub(crate) struct Rules<'a> {
     reward_max_atomic: u64,
 }
 
-impl<'a> Rules<'a> {
+impl<'a> BlockRules<'a> {
     /// Creates the rules from the daemon's tip before and after the block query. If the daemon set
     /// failed over in between, the less advanced tip applies.
-    pub(crate) fn between(ctx: &'a Context, before: &Tip, after: &Tip) -> Result<Self, Obstacle> {
+    pub(crate) fn between(ctx: &'a Context, before: &Tip, after: &Tip) -> Result<Self, WaitReason> {
         let (chain, wallet) = (&ctx.chain, ctx.read(|view| view.wallet_history())?);
         Ok(Self {
-            tip: Stable::of_both(before, after),
+            tip: StableRange::intersection(before, after),
             pool_address: chain.pool(),
             first_block_number: wallet.first_block_number,
             margin_heights: chain.config.orphan_margin_heights,
@@ -69,13 +69,13 @@ impl<'a> Rules<'a> {
 
     /// Evaluates a recorded block against a synced daemon's view of it. `seen` is `None` if the
     /// daemon does not know the block, which includes blocks that it rejected on submission.
-    pub(crate) fn fate_of(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockFate {
+    pub(crate) fn evaluate(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockObservation {
         let stable = self.tip;
         if let Some(seen) = seen
             && seen.miner != self.pool_address
             && block.number >= self.first_block_number
         {
-            return BlockFate::ForeignMiner { miner: seen.miner.clone() };
+            return BlockObservation::ForeignMiner { miner: seen.miner.clone() };
         }
         // A block's topoheight is at least its height, so a block whose height reaches the pruning
         // point cannot have been pruned.
@@ -85,23 +85,25 @@ impl<'a> Rules<'a> {
             Some(ordered) if height <= stable.height && ordered.topoheight <= stable.topoheight => {
                 settle(ordered, self.reward_max_atomic)
             }
-            Some(_) => BlockFate::Wait,
+            Some(_) => BlockObservation::Wait,
             None if may_be_pruned => {
-                BlockFate::Pruned { pruned_topoheight: stable.pruned_topoheight }
+                BlockObservation::Pruned { pruned_topoheight: stable.pruned_topoheight }
             }
             None if height.saturating_add(self.margin_heights) <= stable.height => {
-                let what = if seen.is_some() { "not ordered" } else { "unknown to the daemon" };
+                let state = if seen.is_some() { "not ordered" } else { "unknown to the daemon" };
                 let past = stable.height - height;
-                BlockFate::Orphan { reason: format!("{what} {past} heights past stability") }
+                BlockObservation::Orphan {
+                    reason: format!("{state} {past} heights past stability"),
+                }
             }
-            None => BlockFate::Wait,
+            None => BlockObservation::Wait,
         }
     }
 }
 
 /// The observed outcome of a recorded block, or the reason it cannot be determined.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum BlockFate {
+pub(crate) enum BlockObservation {
     /// Too early to decide, or inconclusive.
     Wait,
     /// The chain has paid the block irreversibly. The amount includes the fees.
@@ -117,34 +119,34 @@ pub(crate) enum BlockFate {
     /// The fees are too high to accept from a single daemon. The amount includes the fees.
     ImplausibleFees { amount_atomic: u64, fees_atomic: u64, topoheight: u64 },
     /// A configured daemon cannot be queried to confirm that the block is missing.
-    Unasked { daemon: String, problem: String },
+    DaemonUnavailable { daemon: String, problem: String },
     /// Missing, but the daemon has pruned blocks of that age.
     Pruned { pruned_topoheight: u64 },
 }
 
-impl BlockFate {
+impl BlockObservation {
     /// Applies the fee limit for an observation that no second daemon confirms.
-    fn of_one_daemon(self, fees_max_atomic: u64) -> Self {
+    fn unconfirmed(self, fees_max_atomic: u64) -> Self {
         match self {
             Self::Settle { amount_atomic, fees_atomic, topoheight }
                 if fees_atomic > fees_max_atomic =>
             {
                 Self::ImplausibleFees { amount_atomic, fees_atomic, topoheight }
             }
-            fate => fate,
+            observe => observe,
         }
     }
 }
 
-fn settle(ordered: OrderedBlock, max_atomic: u64) -> BlockFate {
+fn settle(ordered: OrderedBlock, max_atomic: u64) -> BlockObservation {
     let reward_atomic = ordered.miner_reward_atomic;
     match reward_atomic.checked_add(ordered.total_fees_atomic) {
-        Some(amount_atomic) if reward_atomic <= max_atomic => BlockFate::Settle {
+        Some(amount_atomic) if reward_atomic <= max_atomic => BlockObservation::Settle {
             amount_atomic,
             fees_atomic: ordered.total_fees_atomic,
             topoheight: ordered.topoheight,
         },
-        _ => BlockFate::Implausible { reward_atomic, max_atomic },
+        _ => BlockObservation::Implausible { reward_atomic, max_atomic },
     }
 }
 
@@ -155,7 +157,7 @@ mod tests {
 
     use super::*;
 
-    const STABLE: Stable = Stable { height: 100, topoheight: 150, pruned_topoheight: 20 };
+    const STABLE: StableRange = StableRange { height: 100, topoheight: 150, pruned_topoheight: 20 };
 
     fn block(height: u64) -> Block {
         Block {
@@ -193,51 +195,52 @@ mod tests {
         }
     }
 
-    fn fate(height: u64, seen: Option<ChainBlock>) -> BlockFate {
-        let rules = Rules {
+    fn observe(height: u64, seen: Option<ChainBlock>) -> BlockObservation {
+        let rules = BlockRules {
             tip: STABLE,
             pool_address: "pool",
             first_block_number: 1,
             margin_heights: 24,
             reward_max_atomic: 40,
         };
-        rules.fate_of(&block(height), seen.as_ref())
+        rules.evaluate(&block(height), seen.as_ref())
     }
 
     #[test]
     fn a_block_stable_in_height_and_order_is_settled_with_reward_and_fees() {
-        let settle = BlockFate::Settle { amount_atomic: 42, fees_atomic: 2, topoheight: 150 };
-        assert_eq!(fate(100, Some(seen(100, Some(150)))), settle);
+        let settle =
+            BlockObservation::Settle { amount_atomic: 42, fees_atomic: 2, topoheight: 150 };
+        assert_eq!(observe(100, Some(seen(100, Some(150)))), settle);
     }
 
     #[test]
     fn a_block_stable_in_only_one_of_height_and_order_waits() {
-        assert_eq!(fate(101, Some(seen(101, Some(150)))), BlockFate::Wait);
-        assert_eq!(fate(100, Some(seen(100, Some(151)))), BlockFate::Wait);
+        assert_eq!(observe(101, Some(seen(101, Some(150)))), BlockObservation::Wait);
+        assert_eq!(observe(100, Some(seen(100, Some(151)))), BlockObservation::Wait);
     }
 
     #[test]
     fn a_missing_block_is_orphaned_only_past_the_margin() {
-        assert_eq!(fate(77, None), BlockFate::Wait);
-        assert_eq!(fate(77, Some(seen(77, None))), BlockFate::Wait);
-        assert!(matches!(fate(76, None), BlockFate::Orphan { .. }));
-        assert!(matches!(fate(76, Some(seen(76, None))), BlockFate::Orphan { .. }));
+        assert_eq!(observe(77, None), BlockObservation::Wait);
+        assert_eq!(observe(77, Some(seen(77, None))), BlockObservation::Wait);
+        assert!(matches!(observe(76, None), BlockObservation::Orphan { .. }));
+        assert!(matches!(observe(76, Some(seen(76, None))), BlockObservation::Orphan { .. }));
     }
 
     #[test]
     fn a_block_ordered_above_stability_is_never_orphaned() {
-        assert_eq!(fate(10, Some(seen(10, Some(200)))), BlockFate::Wait);
+        assert_eq!(observe(10, Some(seen(10, Some(200)))), BlockObservation::Wait);
     }
 
     #[test]
     fn a_block_of_another_miner_is_neither_settled_nor_orphaned() {
         let foreign = ChainBlock { miner: "thief".into(), ..seen(10, Some(10)) };
-        let expected = BlockFate::ForeignMiner { miner: "thief".into() };
-        assert_eq!(fate(10, Some(foreign)), expected);
+        let expected = BlockObservation::ForeignMiner { miner: "thief".into() };
+        assert_eq!(observe(10, Some(foreign)), expected);
     }
 
     #[test]
-    fn more_than_the_chain_creates_is_not_believed() {
+    fn reward_above_chain_maximum_is_implausible() {
         for (reward_atomic, fees_atomic) in [(41, 0), (u64::MAX, 0), (40, u64::MAX)] {
             let mut block = seen(10, Some(10));
             block.ordered = block.ordered.map(|o| OrderedBlock {
@@ -245,16 +248,16 @@ mod tests {
                 total_fees_atomic: fees_atomic,
                 ..o
             });
-            let expected = BlockFate::Implausible { reward_atomic, max_atomic: 40 };
-            assert_eq!(fate(10, Some(block)), expected);
+            let expected = BlockObservation::Implausible { reward_atomic, max_atomic: 40 };
+            assert_eq!(observe(10, Some(block)), expected);
         }
     }
 
     #[test]
     fn a_block_that_may_be_pruned_is_never_orphaned() {
-        let pruned = BlockFate::Pruned { pruned_topoheight: 20 };
-        assert_eq!(fate(19, None), pruned);
-        assert!(matches!(fate(20, None), BlockFate::Orphan { .. }));
-        assert!(matches!(fate(19, Some(seen(19, None))), BlockFate::Orphan { .. }));
+        let pruned = BlockObservation::Pruned { pruned_topoheight: 20 };
+        assert_eq!(observe(19, None), pruned);
+        assert!(matches!(observe(20, None), BlockObservation::Orphan { .. }));
+        assert!(matches!(observe(19, Some(seen(19, None))), BlockObservation::Orphan { .. }));
     }
 }

@@ -8,7 +8,7 @@ use raftpool_ledger::view::Payout;
 
 use super::slots::Nonces;
 use super::{Chain, Tip};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// A daemon can keep a transaction in its mempool after another has spent its anchor. The anchor of
 /// a long-pending transaction is therefore still checked, at heights that are multiples of this.
@@ -44,7 +44,7 @@ impl Anchors {
         }
     }
 
-    fn note_unspent(&self, anchor: Input) {
+    fn record_unspent(&self, anchor: Input) {
         let mut anchors = self.0.lock();
         if let Some(Anchor::SpentSince(_)) = anchors.get(&anchor) {
             anchors.remove(&anchor);
@@ -52,7 +52,7 @@ impl Anchors {
     }
 
     /// Marks the anchor as spent and returns the topoheight at which it was first seen spent.
-    fn note_spent(&self, anchor: Input, topoheight: u64) -> u64 {
+    fn record_spent(&self, anchor: Input, topoheight: u64) -> u64 {
         let mut anchors = self.0.lock();
         if let Some(Anchor::SpentSince(since)) = anchors.get(&anchor) {
             return *since;
@@ -69,12 +69,12 @@ impl Chain {
         outputs: &dyn OutputSource,
         payout: &Payout,
         tip: &Tip,
-    ) -> Result<Nonces, Obstacle> {
-        let no_inputs = || Obstacle::Ledger(format!("payout {} has no inputs", payout.id));
+    ) -> Result<Nonces, WaitReason> {
+        let no_inputs = || WaitReason::Ledger(format!("payout {} has no inputs", payout.id));
         let anchor = *payout.inputs.first().ok_or_else(no_inputs)?;
         if tip.topoheight < payout.reserved_height {
             let (ours, reserved) = (tip.topoheight, payout.reserved_height);
-            return Err(Obstacle::BelowReservation { ours, reserved });
+            return Err(WaitReason::BelowReservation { ours, reserved });
         }
         let spent_at = self.spent_at(outputs, payout, anchor, tip).await?;
         let is_stable = spent_at.is_some_and(|at| at <= tip.stable_topoheight);
@@ -96,7 +96,7 @@ impl Chain {
         payout: &Payout,
         anchor: Input,
         tip: &Tip,
-    ) -> Result<Option<u64>, Obstacle> {
+    ) -> Result<Option<u64>, WaitReason> {
         if let Some(topoheight) = self.executed_at(payout, anchor).await? {
             return Ok(Some(topoheight));
         }
@@ -106,8 +106,8 @@ impl Chain {
             return Ok(None);
         }
         let is_spent = outputs.is_spent(anchor).await;
-        if !is_spent.map_err(Obstacle::daemon("spent outputs"))? {
-            self.anchors.note_unspent(anchor);
+        if !is_spent.map_err(WaitReason::daemon("spent outputs"))? {
+            self.anchors.record_unspent(anchor);
             return Ok(None);
         }
         // A variant may have been executed in the meantime.
@@ -115,11 +115,11 @@ impl Chain {
             return Ok(Some(topoheight));
         }
         // Read the tip after the anchor, so that it is not below the block that spent it.
-        let now = self.believed_tip().await?.topoheight;
-        Ok(Some(self.anchors.note_spent(anchor, now)))
+        let now = self.trusted_tip().await?.topoheight;
+        Ok(Some(self.anchors.record_spent(anchor, now)))
     }
 
-    async fn executed_at(&self, payout: &Payout, anchor: Input) -> Result<Option<u64>, Obstacle> {
+    async fn executed_at(&self, payout: &Payout, anchor: Input) -> Result<Option<u64>, WaitReason> {
         let execution = self.executions(payout).await?.into_iter().flatten().next();
         if execution.is_some() {
             self.anchors.0.lock().remove(&anchor);

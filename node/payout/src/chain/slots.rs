@@ -11,7 +11,7 @@ use raftpool_ledger::view::{Payout, PayoutStatus};
 use super::{Chain, Tip};
 use crate::alarm::AlarmKind;
 use crate::decision::{Slot, SlotState};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The account's next nonce.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) struct Nonces {
 /// The chain state of a signed payout's nonce, as last observed by this node while it was the
 /// leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NonceFacts {
+pub struct NonceInfo {
     pub payout_id: u64,
     /// The nonce that the payout is bound to.
     pub nonce: u64,
@@ -43,7 +43,7 @@ pub struct NonceFacts {
 
 impl Chain {
     /// Queries the current state of a payout's slot. `tip` must have been read beforehand.
-    pub(crate) async fn slot_of(&self, payout: &Payout, tip: &Tip) -> Result<Nonces, Obstacle> {
+    pub(crate) async fn slot_of(&self, payout: &Payout, tip: &Tip) -> Result<Nonces, WaitReason> {
         match self.coin.slots() {
             Slots::Nonces(account) => Nonces::read(account).await,
             Slots::Outputs(outputs) => self.anchor_state(outputs, payout, tip).await,
@@ -53,10 +53,10 @@ impl Chain {
 
 impl Nonces {
     /// Fetches the account's current nonces from the daemons.
-    pub(crate) async fn read(account: &dyn NonceSource) -> Result<Self, Obstacle> {
+    pub(crate) async fn read(account: &dyn NonceSource) -> Result<Self, WaitReason> {
         let stable = account.stable_nonce().await;
-        let stable = stable.map_err(Obstacle::daemon("stable nonce"))?;
-        let top = account.nonce().await.map_err(Obstacle::daemon("nonce"))?;
+        let stable = stable.map_err(WaitReason::daemon("stable nonce"))?;
+        let top = account.nonce().await.map_err(WaitReason::daemon("nonce"))?;
         Ok(Self { top, stable })
     }
 
@@ -79,7 +79,7 @@ impl Nonces {
     /// # Errors
     ///
     /// Fails while an execution is unstable, because a reorganization may free its slot again.
-    pub(crate) fn free_slot(self) -> Result<u64, Obstacle> {
+    pub(crate) fn free_slot(self) -> Result<u64, WaitReason> {
         match self.top == self.stable {
             true => Ok(self.top),
             false => Err(self.unsettled()),
@@ -87,27 +87,27 @@ impl Nonces {
     }
 
     /// Returns the wait reason for a slot whose state differs between the tip and the stable chain.
-    pub(crate) fn unsettled(self) -> Obstacle {
+    pub(crate) fn unsettled(self) -> WaitReason {
         let Self { top, stable } = self;
-        Obstacle::SlotUnsettled { top, stable }
+        WaitReason::SlotUnsettled { top, stable }
     }
 
     /// Like [`Self::unsettled`], but also covers payouts that are bound to an anchor.
-    pub(crate) fn unsettled_for(self, payout: &Payout) -> Obstacle {
+    pub(crate) fn unsettled_for(self, payout: &Payout) -> WaitReason {
         match payout.inputs.is_empty() {
             true => self.unsettled(),
-            false => Obstacle::InputUnsettled(payout.id),
+            false => WaitReason::InputUnsettled(payout.id),
         }
     }
 
     /// Returns the wait reason for a slot that the chain has not reached.
-    pub(crate) fn behind(self, slot: u64) -> Obstacle {
-        Obstacle::SlotBehind { expected: slot, found: self.top }
+    pub(crate) fn behind(self, slot: u64) -> WaitReason {
+        WaitReason::SlotBehind { expected: slot, found: self.top }
     }
 
     /// Returns the public description of an open payout's slot.
-    pub(crate) fn shown(self, payout: &Payout, stable_topoheight: u64, at_ms: u64) -> NonceFacts {
-        NonceFacts {
+    pub(crate) fn to_info(self, payout: &Payout, stable_topoheight: u64, at_ms: u64) -> NonceInfo {
+        NonceInfo {
             payout_id: payout.id,
             nonce: payout.nonce,
             stable_nonce: self.stable,
@@ -133,7 +133,7 @@ pub(crate) enum SlotHistory {
     /// The slot follows the newest payout, or belongs to an abandoned payout and is reused.
     Explained,
     /// The ledger records the slot as used, so the daemon is behind.
-    Behind(Obstacle),
+    Behind(WaitReason),
     /// The wallet made a payment that is missing from the ledger, for example after a restore from
     /// an old backup. Continuing could pay miners twice.
     Unexplained(TakenSlot),
@@ -175,7 +175,7 @@ impl ExplainedNonces {
     pub(crate) fn history_of(self, slot: u64) -> SlotHistory {
         let Self { lowest, highest } = self;
         if slot < lowest {
-            return SlotHistory::Behind(Obstacle::SlotBehind { expected: lowest, found: slot });
+            return SlotHistory::Behind(WaitReason::SlotBehind { expected: lowest, found: slot });
         }
         if slot <= highest {
             return SlotHistory::Explained;
@@ -204,7 +204,7 @@ pub(crate) struct TakenSlot {
 }
 
 impl TakenSlot {
-    fn of_anchor(payout: &Payout) -> Self {
+    fn for_anchor(payout: &Payout) -> Self {
         Self {
             slot: payout.nonce,
             unexplained_nonce: 0,
@@ -219,7 +219,7 @@ impl TakenSlot {
 
     /// Describes an unknown outgoing transaction on an output-based chain. Payouts pause once for
     /// everything up to its height.
-    pub(crate) fn of_unknown(tx_hash: [u8; 32], topoheight: u64) -> Self {
+    pub(crate) fn for_unknown_tx(tx_hash: [u8; 32], topoheight: u64) -> Self {
         Self {
             slot: topoheight,
             unexplained_nonce: topoheight.saturating_add(1),
@@ -233,9 +233,9 @@ impl TakenSlot {
     }
 
     /// Describes the slot of a payout that was never signed.
-    pub(crate) fn of_unsigned(payout: &Payout) -> Self {
+    pub(crate) fn for_unsigned(payout: &Payout) -> Self {
         if !payout.inputs.is_empty() {
-            return Self::of_anchor(payout);
+            return Self::for_anchor(payout);
         }
         let (id, nonce) = (payout.id, payout.nonce);
         Self {
@@ -251,9 +251,9 @@ impl TakenSlot {
     }
 
     /// Describes the slot of a signed payout with no executed variant.
-    pub(crate) fn of_signed(payout: &Payout) -> Self {
+    pub(crate) fn for_signed(payout: &Payout) -> Self {
         if !payout.inputs.is_empty() {
-            return Self::of_anchor(payout);
+            return Self::for_anchor(payout);
         }
         let (id, nonce) = (payout.id, payout.nonce);
         Self {
@@ -273,10 +273,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_nonce_is_free_only_while_it_is_the_next_one() {
+    fn only_the_next_nonce_is_free() {
         let state = |top, stable| Nonces { top, stable }.state_of(5);
         assert!(state(5, 5).is_free());
-        assert!(state(6, 6).is_used_for_good());
+        assert!(state(6, 6).is_finally_used());
         // A reorganization can make the tip and the stable state differ in either direction.
         for (top, stable, expected) in [
             (6, 5, (Slot::Used, Slot::Free)),
@@ -285,25 +285,25 @@ mod tests {
         ] {
             let state = state(top, stable);
             assert_eq!((state.top, state.stable), expected);
-            assert!(!state.is_free() && !state.is_used_for_good());
+            assert!(!state.is_free() && !state.is_finally_used());
         }
     }
 
     #[test]
-    fn nonces_out_of_order_are_not_believed() {
+    fn stable_nonce_above_tip_is_inconsistent() {
         for (top, stable) in [(5, 6), (6, 7), (4, 5)] {
             let state = Nonces { top, stable }.state_of(5);
-            assert!(!state.is_consistent && !state.is_used_for_good());
+            assert!(!state.is_consistent && !state.is_finally_used());
         }
     }
 
     #[test]
-    fn a_free_nonce_goes_with_the_books_or_is_behind_or_unexplained() {
-        let books = ExplainedNonces { lowest: 5, highest: 5 };
-        assert!(matches!(books.history_of(4), SlotHistory::Behind(_)));
-        assert!(matches!(books.history_of(5), SlotHistory::Explained));
-        assert!(matches!(books.history_of(6), SlotHistory::Unexplained(_)));
-        let accepted = books.accepted_below(6);
+    fn free_nonce_is_classified_against_ledger() {
+        let explained = ExplainedNonces { lowest: 5, highest: 5 };
+        assert!(matches!(explained.history_of(4), SlotHistory::Behind(_)));
+        assert!(matches!(explained.history_of(5), SlotHistory::Explained));
+        assert!(matches!(explained.history_of(6), SlotHistory::Unexplained(_)));
+        let accepted = explained.accepted_below(6);
         assert!(matches!(accepted.history_of(6), SlotHistory::Explained));
     }
 }

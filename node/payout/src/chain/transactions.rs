@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::{Answer, Daemon, Execution};
+use raftpool_coin::payout::{Daemon, Execution, SubmitStatus};
 use raftpool_ledger::view::Payout;
 
 use super::Chain;
-use crate::obstacle::{Obstacle, with_causes};
+use crate::wait_reason::{WaitReason, with_causes};
 
 /// Maximum number of daemons queried before a payout is confirmed.
-const OPINIONS_MAX: usize = 4;
+const CROSS_CHECKS_MAX: usize = 4;
 
 /// Which of a payout's variants the daemons hold in their mempools.
 pub(crate) struct Mempools {
@@ -34,9 +34,9 @@ impl Mempools {
 
 impl Chain {
     /// Returns where a transaction was executed, whether or not that block is stable.
-    pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, Obstacle> {
+    pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, WaitReason> {
         let execution = self.daemons.execution(tx).await;
-        execution.map_err(Obstacle::daemon("execution"))
+        execution.map_err(WaitReason::daemon("execution"))
     }
 
     /// Returns the execution of each variant. Call this after reading the slot, so that the daemon
@@ -44,7 +44,7 @@ impl Chain {
     pub(crate) async fn executions(
         &self,
         payout: &Payout,
-    ) -> Result<Vec<Option<Execution>>, Obstacle> {
+    ) -> Result<Vec<Option<Execution>>, WaitReason> {
         let mut executions = Vec::with_capacity(payout.variants.len());
         for variant in &payout.variants {
             executions.push(self.execution(variant.tx_hash).await?);
@@ -53,13 +53,13 @@ impl Chain {
     }
 
     /// Queries each daemon's mempool for each variant.
-    pub(crate) async fn mempools(&self, payout: &Payout) -> Result<Mempools, Obstacle> {
+    pub(crate) async fn mempools(&self, payout: &Payout) -> Result<Mempools, WaitReason> {
         let mut mempools = Mempools::empty(payout);
-        for daemon in self.single_daemons() {
+        for daemon in self.individual_daemons() {
             let mut has_any = false;
             for (variant, is_pending) in payout.variants.iter().zip(&mut mempools.pending) {
                 let response = daemon.is_pending(variant.tx_hash).await;
-                let has_variant = response.map_err(Obstacle::daemon("mempool"))?;
+                let has_variant = response.map_err(WaitReason::daemon("mempool"))?;
                 *is_pending |= has_variant;
                 has_any |= has_variant;
             }
@@ -69,24 +69,26 @@ impl Chain {
     }
 
     /// Submits a signed transaction to all daemons. Returns the result and its description.
-    pub(crate) async fn submit(&self, tx: &[u8]) -> (Answer, String) {
+    pub(crate) async fn submit(&self, tx: &[u8]) -> (SubmitStatus, String) {
         match self.coin.submit(tx).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             // The transaction may or may not have arrived. Later chain queries resolve that.
-            Err(error) => (Answer::Unknown, format!("unknown: {}", with_causes(&error))),
+            Err(error) => (SubmitStatus::Unknown, format!("unknown: {}", with_causes(&error))),
         }
     }
 
     /// Fails if any daemon reports one of the payout's transactions as executed. Each daemon is
     /// queried because a pruned one does not know old executions.
-    pub(crate) async fn check_unknown_everywhere(&self, payout: &Payout) -> Result<(), Obstacle> {
-        for daemon in self.single_daemons() {
+    pub(crate) async fn check_not_executed(&self, payout: &Payout) -> Result<(), WaitReason> {
+        for daemon in self.individual_daemons() {
             for variant in &payout.variants {
                 let tx = hex::encode(variant.tx_hash);
                 let execution = daemon.execution(variant.tx_hash).await;
-                if execution.map_err(Obstacle::daemon("execution"))?.is_some() {
+                if execution.map_err(WaitReason::daemon("execution"))?.is_some() {
                     let name = daemon.name();
-                    return Err(Obstacle::Inconsistent(format!("{name} reports {tx} as executed")));
+                    return Err(WaitReason::Inconsistent(format!(
+                        "{name} reports {tx} as executed"
+                    )));
                 }
             }
         }
@@ -98,17 +100,17 @@ impl Chain {
     /// A confirmation is irreversible, so a single daemon suffices only if no other can be
     /// consulted. Daemons that are unreachable, still syncing or have pruned the execution are
     /// skipped.
-    pub(crate) async fn check_shared(
+    pub(crate) async fn cross_check_execution(
         &self,
         tx: [u8; 32],
         execution: &Execution,
         stable_topoheight: u64,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         let (hash, tx) = (tx, hex::encode(tx));
-        let daemons = self.coin.opinions();
+        let daemons = self.coin.trusted_daemons();
         // A sole daemon is the one that reported the execution.
         let others = if daemons.len() < 2 { &[] } else { &daemons[..] };
-        for daemon in others.iter().take(OPINIONS_MAX) {
+        for daemon in others.iter().take(CROSS_CHECKS_MAX) {
             let (found, info) = match (daemon.execution(hash).await, daemon.info().await) {
                 (Ok(found), Ok(info)) => (found, info),
                 (Err(error), _) | (_, Err(error)) => {
@@ -135,18 +137,18 @@ impl Chain {
                 None => format!("{tx} is not executed"),
             };
             let daemon = daemon.name();
-            return Err(Obstacle::DaemonsDisagree { daemon, detail });
+            return Err(WaitReason::DaemonsDisagree { daemon, detail });
         }
         Ok(())
     }
 
     /// Returns the wait reason for a transaction executed above the stable topoheight.
-    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> Obstacle {
-        Obstacle::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
+    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> WaitReason {
+        WaitReason::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }
 
-    fn single_daemons(&self) -> Vec<Arc<dyn Daemon>> {
-        let daemons = self.coin.opinions();
+    fn individual_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+        let daemons = self.coin.trusted_daemons();
         if daemons.is_empty() { vec![self.daemons.clone()] } else { daemons }
     }
 }

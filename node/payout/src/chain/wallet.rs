@@ -11,41 +11,41 @@ use raftpool_ledger::command::Payee;
 use raftpool_ledger::view::Payout;
 
 use super::Chain;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The wallet's reported balance, and the part of it that comes from unsettled blocks.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Holdings {
+pub(crate) struct WalletBalance {
     pub(crate) balance_atomic: u64,
     pub(crate) unsettled_atomic: u64,
     /// The wallet's topoheight before and after the balance was read.
     topoheights: (u64, u64),
 }
 
-impl Holdings {
+impl WalletBalance {
     /// Returns whether the balance includes the effects of `topoheight`.
     ///
     /// # Errors
     ///
     /// Fails if the wallet passed `topoheight` during the query. Other blocks arriving in between
     /// are tolerated, as a slow link to a peer's wallet could otherwise stall payouts.
-    pub(crate) fn includes(&self, topoheight: u64) -> Result<bool, Obstacle> {
+    pub(crate) fn includes(&self, topoheight: u64) -> Result<bool, WaitReason> {
         let (before, after) = self.topoheights;
         match (topoheight <= before, topoheight <= after) {
             (is_included, still) if is_included == still => Ok(is_included),
-            _ => Err(Obstacle::WalletMoved),
+            _ => Err(WaitReason::WalletMoved),
         }
     }
 }
 
 /// The reason a transaction could not be built.
-pub(crate) enum NotBuilt {
+pub(crate) enum BuildError {
     /// The wallet returned an error.
     Failed(WalletError),
     /// The required network fee exceeds the budget.
-    TooDear(String),
+    OverBudget(String),
     /// The wallet is unreachable or not ready.
-    Unreachable(Obstacle),
+    Unreachable(WaitReason),
 }
 
 /// The wallet that owns the pool's key.
@@ -69,13 +69,13 @@ impl Chain {
     pub(crate) async fn spent_on<'a>(
         &self,
         open: &'a [Payout],
-        held: &Holdings,
-    ) -> Result<Vec<(&'a Payout, u64)>, Obstacle> {
+        holdings: &WalletBalance,
+    ) -> Result<Vec<(&'a Payout, u64)>, WaitReason> {
         let mut spent = Vec::new();
         for payout in open {
             for (variant, execution) in payout.variants.iter().zip(self.executions(payout).await?) {
                 if let Some(execution) = execution
-                    && held.includes(execution.topoheight)?
+                    && holdings.includes(execution.topoheight)?
                 {
                     spent.push((payout, variant.fee_atomic));
                 }
@@ -91,26 +91,26 @@ impl PoolWallet {
     }
 
     /// Fails if the wallet is offline, is not the pool's, or is too far from `topoheight`.
-    pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), Obstacle> {
-        if !self.ask("is online", self.wallet.is_online()).await? {
-            return Err(Obstacle::WalletOffline);
+    pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), WaitReason> {
+        if !self.query("is online", self.wallet.is_online()).await? {
+            return Err(WaitReason::WalletOffline);
         }
-        let found = self.ask("address", self.wallet.address()).await?;
+        let found = self.query("address", self.wallet.address()).await?;
         if found != self.chain.pool() {
             let wanted = self.chain.pool().to_owned();
-            return Err(Obstacle::WalletAddress { found, wanted });
+            return Err(WaitReason::WalletAddress { found, wanted });
         }
         let Some(mut topoheight) = topoheight else {
             return Ok(());
         };
-        let seen = self.ask("topoheight", self.wallet.topoheight()).await?;
+        let seen = self.query("topoheight", self.wallet.topoheight()).await?;
         let lag_max = self.chain.config.wallet_lag_max;
         // The caller's topoheight may be stale, for example after waiting for an unresponsive peer.
         if seen.saturating_sub(topoheight) > lag_max {
-            topoheight = self.chain.believed_tip().await?.topoheight;
+            topoheight = self.chain.trusted_tip().await?.topoheight;
         }
         if seen.abs_diff(topoheight) > lag_max {
-            return Err(Obstacle::WalletBehind {
+            return Err(WaitReason::WalletBehind {
                 position: self.chain.coin.position_name(),
                 wallet: seen,
                 daemon: topoheight,
@@ -121,40 +121,42 @@ impl PoolWallet {
 
     /// Runs a quick wallet query with a short timeout. The wallet's own timeout is sized for
     /// building large transactions and would detect a hung wallet too late.
-    async fn ask<T>(
+    async fn query<T>(
         &self,
-        what: &'static str,
-        question: impl Future<Output = Result<T, WalletError>>,
-    ) -> Result<T, Obstacle> {
-        let patience = self.chain.config.wallet_patience;
-        let answer = match tokio::time::timeout(patience, question).await {
-            Ok(answer) => answer.map_err(Obstacle::wallet(what)),
+        operation: &'static str,
+        request: impl Future<Output = Result<T, WalletError>>,
+    ) -> Result<T, WaitReason> {
+        let timeout = self.chain.config.wallet_timeout;
+        let result = match tokio::time::timeout(timeout, request).await {
+            Ok(result) => result.map_err(WaitReason::wallet(operation)),
             Err(_) => {
-                let error = format!("timed out after {} s", patience.as_secs());
-                Err(Obstacle::Wallet { what, error })
+                let error = format!("timed out after {} s", timeout.as_secs());
+                Err(WaitReason::Wallet { operation, error })
             }
         };
-        answer.inspect_err(|_| self.demote())
+        result.inspect_err(|_| self.demote())
     }
 
     /// Moves this wallet behind the others in the order of preference.
     pub(crate) fn demote(&self) {
-        self.chain.wallet_failures.note(&*self.wallet);
+        self.chain.wallet_failures.record(&*self.wallet);
     }
 
-    fn not_built(&self, error: WalletError) -> NotBuilt {
+    fn build_error(&self, error: WalletError) -> BuildError {
         self.demote();
         match error.kind {
-            WalletErrorKind::Unreachable => NotBuilt::Unreachable(Obstacle::wallet("build")(error)),
-            _ => NotBuilt::Failed(error),
+            WalletErrorKind::Unreachable => {
+                BuildError::Unreachable(WaitReason::wallet("build")(error))
+            }
+            _ => BuildError::Failed(error),
         }
     }
 
     /// Clears built but unsent transactions, which the wallet would otherwise subtract from its
     /// balance.
-    pub(crate) async fn forget_unsent(&self) -> Result<(), Obstacle> {
+    pub(crate) async fn forget_unsent(&self) -> Result<(), WaitReason> {
         let cleared = self.wallet.forget_unsent();
-        self.ask("clear transaction cache", cleared).await
+        self.query("clear transaction cache", cleared).await
     }
 
     /// Returns the wallet's balance and the part of it that comes from `maturing` blocks.
@@ -163,11 +165,14 @@ impl PoolWallet {
     /// counts only once the wallet has synced past it, and with its actual rather than its expected
     /// reward. A wallet that holds exactly its block rewards thus shows neither a deficit nor a
     /// surplus.
-    pub(crate) async fn holdings(&self, maturing: &[[u8; 32]]) -> Result<Holdings, Obstacle> {
-        let topoheight = || self.ask("topoheight", self.wallet.topoheight());
+    pub(crate) async fn holdings(
+        &self,
+        maturing: &[[u8; 32]],
+    ) -> Result<WalletBalance, WaitReason> {
+        let topoheight = || self.query("topoheight", self.wallet.topoheight());
         let before = topoheight().await?;
-        let balance_atomic = self.ask("balance", self.wallet.balance_atomic()).await?;
-        let mut held = Holdings {
+        let balance_atomic = self.query("balance", self.wallet.balance_atomic()).await?;
+        let mut holdings = WalletBalance {
             balance_atomic,
             unsettled_atomic: 0,
             topoheights: (before, topoheight().await?),
@@ -176,14 +181,14 @@ impl PoolWallet {
             let block = self.chain.block(*hash).await?;
             let ours = block.filter(|block| block.miner == self.chain.pool());
             if let Some(ordered) = ours.and_then(|block| block.ordered)
-                && held.includes(ordered.topoheight)?
+                && holdings.includes(ordered.topoheight)?
             {
                 let paid = ordered.miner_reward_atomic;
                 let paid = paid.saturating_add(ordered.total_fees_atomic);
-                held.unsettled_atomic = held.unsettled_atomic.saturating_add(paid);
+                holdings.unsettled_atomic = holdings.unsettled_atomic.saturating_add(paid);
             }
         }
-        Ok(held)
+        Ok(holdings)
     }
 
     /// Estimates the current fee for paying these amounts.
@@ -220,7 +225,7 @@ impl PoolWallet {
             ..payout.clone()
         };
         let cleared = self.forget_unsent().await;
-        cleared.map_err(|obstacle| obstacle.to_string())?;
+        cleared.map_err(|reason| reason.to_string())?;
         let probed = self.wallet.probe(&trial, fee_atomic).await;
         probed.map_err(|error| error.message)
     }
@@ -230,27 +235,27 @@ impl PoolWallet {
         &self,
         transfers: &[(String, u64)],
         inputs: &[Input],
-    ) -> Result<u64, NotBuilt> {
+    ) -> Result<u64, BuildError> {
         let estimate = self.wallet.estimate_fee_atomic(transfers, inputs).await;
-        estimate.map_err(|error| self.not_built(error))
+        estimate.map_err(|error| self.build_error(error))
     }
 
     pub(crate) async fn select_inputs(
         &self,
         request: InputRequest<'_>,
-    ) -> Result<Selection, Obstacle> {
-        let selection = self.ask("outputs", self.wallet.select_inputs(request)).await?;
+    ) -> Result<Selection, WaitReason> {
+        let selection = self.query("outputs", self.wallet.select_inputs(request)).await?;
         if let Selection::Inputs(inputs) = &selection
             && (inputs.is_empty() || request.anchor.is_some_and(|anchor| anchor != inputs[0]))
         {
             let error = WalletError::other("the chosen inputs lack the anchor");
-            return Err(Obstacle::wallet("outputs")(error));
+            return Err(WaitReason::wallet("outputs")(error));
         }
         Ok(selection)
     }
 
-    pub(crate) async fn spends(&self, from: u64) -> Result<Vec<WalletSpend>, Obstacle> {
-        self.ask("history", self.wallet.spends(from)).await
+    pub(crate) async fn spends(&self, from: u64) -> Result<Vec<WalletSpend>, WaitReason> {
+        self.query("history", self.wallet.spends(from)).await
     }
 
     /// Builds and signs a payout's transaction for its slot, without sending it.
@@ -258,11 +263,11 @@ impl PoolWallet {
         &self,
         payout: &Payout,
         fee_atomic: u64,
-    ) -> Result<SignedTransaction, NotBuilt> {
+    ) -> Result<SignedTransaction, BuildError> {
         let built = self.wallet.build(payout, fee_atomic).await;
-        let built = built.map_err(|error| self.not_built(error))?;
+        let built = built.map_err(|error| self.build_error(error))?;
         let checked = check_inputs(&built, payout).inspect_err(|_| self.demote());
-        checked.map_err(|error| NotBuilt::Failed(WalletError::other(error)))?;
+        checked.map_err(|error| BuildError::Failed(WalletError::other(error)))?;
         Ok(built)
     }
 }

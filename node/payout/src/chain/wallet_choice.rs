@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::{Chain, PoolWallet};
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 use crate::wallet_trust;
 
 /// How long a failed wallet is tried only after the others.
@@ -25,7 +25,7 @@ const DEMOTION: Duration = Duration::from_secs(120);
 pub(crate) struct WalletFailures(Mutex<HashMap<String, Instant>>);
 
 impl WalletFailures {
-    pub(super) fn note(&self, wallet: &dyn Wallet) {
+    pub(super) fn record(&self, wallet: &dyn Wallet) {
         self.0.lock().insert(wallet.name(), Instant::now());
     }
 
@@ -39,7 +39,7 @@ impl WalletFailures {
 impl Context {
     /// Returns the first wallet that is ready at `topoheight` and agrees with the ledger. Fails
     /// like [`Chain::ready_wallet`].
-    pub(crate) async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+    pub(crate) async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         self.chain.first_wallet(Some(topoheight), Some(self)).await
     }
 }
@@ -50,7 +50,7 @@ impl Chain {
     pub(crate) async fn ready_wallet(
         self: &Arc<Self>,
         topoheight: Option<u64>,
-    ) -> Result<PoolWallet, Obstacle> {
+    ) -> Result<PoolWallet, WaitReason> {
         self.first_wallet(topoheight, None).await
     }
 
@@ -59,9 +59,9 @@ impl Chain {
         self: &Arc<Self>,
         topoheight: Option<u64>,
         ctx: Option<&Context>,
-    ) -> Result<PoolWallet, Obstacle> {
+    ) -> Result<PoolWallet, WaitReason> {
         let own_name = self.wallet.as_ref().map(|own| own.name());
-        let mut own_problem = Obstacle::NoWallet;
+        let mut own_problem = WaitReason::NoWallet;
         for wallet in self.wallets() {
             let candidate = PoolWallet::new(self.clone(), wallet.clone());
             let mut checked = candidate.check_ready(topoheight).await;
@@ -72,12 +72,13 @@ impl Chain {
                 Ok(()) => return Ok(candidate),
                 // A rescan takes only seconds, and the other wallets have seen the same
                 // reorganization.
-                Err(Obstacle::WalletRescanning) => return Err(Obstacle::WalletRescanning),
+                Err(WaitReason::WalletRescanning) => return Err(WaitReason::WalletRescanning),
                 Err(problem) => problem,
             };
-            self.wallet_failures.note(&*wallet);
+            self.wallet_failures.record(&*wallet);
             tracing::debug!(wallet = wallet.name(), %problem, "wallet is not ready");
-            let is_only_cause = own_name.is_none() && matches!(problem, Obstacle::WalletHistory(_));
+            let is_only_cause =
+                own_name.is_none() && matches!(problem, WaitReason::WalletHistory(_));
             if own_name == Some(wallet.name()) || is_only_cause {
                 own_problem = problem;
             }
@@ -93,7 +94,7 @@ impl Chain {
             let candidate = PoolWallet::new(self.clone(), wallet.clone());
             if candidate.check_ready(None).await.is_ok()
                 && let Ok(Ok(output)) =
-                    tokio::time::timeout(self.config.wallet_patience, wallet.oldest_output()).await
+                    tokio::time::timeout(self.config.wallet_timeout, wallet.oldest_output()).await
             {
                 outputs.extend(output);
             }

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use super::PoolWallet;
 use crate::alarm::{Alarm, AlarmKind, Alarms};
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 use crate::wallet_trust;
 
 /// The label used in metrics.
@@ -26,7 +26,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Long enough for a daemon to restart.
 const OFFLINE_MAX: Duration = Duration::from_secs(30);
 /// Long enough for a wallet to sync or be upgraded.
-const SILENT_MAX: Duration = Duration::from_secs(300);
+const UNRESPONSIVE_MAX: Duration = Duration::from_secs(300);
 
 /// Interval between comparisons with the ledger.
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(30);
@@ -52,7 +52,7 @@ impl WalletWatch {
     }
 
     /// Waits for the task to exit after a stop was requested.
-    pub(crate) async fn ended(self) {
+    pub(crate) async fn join(self) {
         // A panic in the task leaves nothing to clean up.
         let _ = self.task.await;
     }
@@ -62,31 +62,31 @@ async fn run(ctx: Arc<Context>, alarms: Arc<Alarms>, mut stopped: watch::Receive
     let Some(wallet) = ctx.chain.wallet.clone() else {
         return;
     };
-    let mut seen = Seen { heard_at: Instant::now(), offline_since: None };
-    let looks = async {
+    let mut state = WatchState { last_response_at: Instant::now(), offline_since: None };
+    let polling = async {
         loop {
-            look(&ctx, &*wallet, &alarms, &mut seen).await;
+            poll_wallet(&ctx, &*wallet, &alarms, &mut state).await;
             tokio::time::sleep(INTERVAL).await;
         }
     };
     tokio::select! {
-        () = looks => {}
-        () = keep_comparing(&ctx, &wallet, alarms.scoped(COMPARISON_SCOPE)) => {}
+        () = polling => {}
+        () = comparison_loop(&ctx, &wallet, alarms.scoped(COMPARISON_SCOPE)) => {}
         _ = stopped.wait_for(|stopped| *stopped) => {}
     }
 }
 
-async fn keep_comparing(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Alarms>) {
+async fn comparison_loop(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Alarms>) {
     let candidate = PoolWallet::new(ctx.chain.clone(), wallet.clone());
     loop {
         let compared = async {
-            let tip = ctx.chain.believed_tip().await?;
+            let tip = ctx.chain.trusted_tip().await?;
             candidate.check_ready(Some(tip.topoheight)).await?;
             wallet_trust::check(ctx, &**wallet).await
         };
         match compared.await {
             Ok(()) => alarms.clear(AlarmKind::WalletUnusable),
-            Err(Obstacle::WalletHistory(detail)) => {
+            Err(WaitReason::WalletHistory(detail)) => {
                 alarms.raise(AlarmKind::WalletUnusable, detail, ctx.now_ms());
             }
             Err(problem) => tracing::debug!(%problem, "cannot compare the wallet with the ledger"),
@@ -96,21 +96,21 @@ async fn keep_comparing(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Ala
 }
 
 /// State carried between polls.
-struct Seen {
-    heard_at: Instant,
+struct WatchState {
+    last_response_at: Instant,
     offline_since: Option<Instant>,
 }
 
-async fn look(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, seen: &mut Seen) {
+async fn poll_wallet(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, state: &mut WatchState) {
     let now_ms = ctx.now_ms();
-    let asked = async { Ok((wallet.address().await?, wallet.is_online().await?)) };
-    let error: WalletError = match asked.await {
+    let query = async { Ok((wallet.address().await?, wallet.is_online().await?)) };
+    let error: WalletError = match query.await {
         Ok((found, is_online)) => {
-            seen.heard_at = Instant::now();
+            state.last_response_at = Instant::now();
             let wanted = ctx.chain.pool();
             if found == wanted {
                 alarms.clear(AlarmKind::WalletAddress);
-                return keep_online(ctx, wallet, is_online, alarms, seen).await;
+                return ensure_online(ctx, wallet, is_online, alarms, state).await;
             }
             alarms.clear(AlarmKind::WalletUnusable);
             let detail =
@@ -125,21 +125,21 @@ async fn look(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, seen: &mut Se
              in wallet.password_file is incorrect",
             wallet.name()
         ),
-        _ if seen.heard_at.elapsed() < SILENT_MAX => return,
+        _ if state.last_response_at.elapsed() < UNRESPONSIVE_MAX => return,
         _ => format!("this node's wallet cannot send payouts: {}", error.message),
     };
     alarms.raise(AlarmKind::WalletUnusable, detail, now_ms);
 }
 
-async fn keep_online(
+async fn ensure_online(
     ctx: &Context,
     wallet: &dyn Wallet,
     is_online: bool,
     alarms: &Alarms,
-    seen: &mut Seen,
+    state: &mut WatchState,
 ) {
     if !is_online {
-        let since = *seen.offline_since.get_or_insert_with(|| {
+        let since = *state.offline_since.get_or_insert_with(|| {
             tracing::warn!(wallet = wallet.name(), "wallet is offline; reconnecting it");
             Instant::now()
         });
@@ -156,7 +156,7 @@ async fn keep_online(
             return;
         }
     }
-    if seen.offline_since.take().is_some() {
+    if state.offline_since.take().is_some() {
         tracing::info!(wallet = wallet.name(), "wallet is online again");
     }
     alarms.clear(AlarmKind::WalletUnusable);

@@ -11,8 +11,8 @@ use super::PayoutDriver;
 use crate::alarm::AlarmKind;
 use crate::decision::Execution;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
 impl PayoutDriver {
     /// Confirms an abandoned payout that was executed.
@@ -23,9 +23,9 @@ impl PayoutDriver {
     pub(super) async fn follow_abandoned(
         &mut self,
         snapshot: &LedgerSnapshot,
-    ) -> Result<Option<PayoutStep>, Obstacle> {
+    ) -> Result<Option<PayoutStep>, WaitReason> {
         for id in &snapshot.abandoned_ids {
-            if self.memory.defunct.contains(id) {
+            if self.state.defunct.contains(id) {
                 continue;
             }
             let Some(payout) = self.ctx.read(|view| view.stored_payout(*id))? else {
@@ -40,9 +40,9 @@ impl PayoutDriver {
                 let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);
                 return confirmed.await.map(Some);
             }
-            if slot.is_used_for_good() {
-                chain.check_unknown_everywhere(&payout).await?;
-                self.memory.defunct.insert(*id);
+            if slot.is_finally_used() {
+                chain.check_not_executed(&payout).await?;
+                self.state.defunct.insert(*id);
             }
         }
         self.alarms.clear(AlarmKind::AbandonedExecuted);
@@ -56,19 +56,19 @@ impl PayoutDriver {
         variant: usize,
         execution: Execution,
         stable: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let (payout_id, tx_hash) = (payout.id, payout.variants[variant].tx_hash);
         let (tx, topoheight) = (hex::encode(tx_hash), execution.topoheight);
         if topoheight > stable {
             return Err(self.ctx.chain.unstable(tx, topoheight, stable));
         }
         if !snapshot.has_corrections {
-            let obstacle = Obstacle::AbandonedExecuted { payout_id, tx };
+            let reason = WaitReason::AbandonedExecuted { payout_id, tx };
             let (kind, now_ms) = (AlarmKind::AbandonedExecuted, self.ctx.now_ms());
-            self.alarms.raise(kind, obstacle.to_string(), now_ms);
-            return Err(obstacle);
+            self.alarms.raise(kind, reason.to_string(), now_ms);
+            return Err(reason);
         }
-        self.check_shared(tx_hash, &execution, stable).await?;
+        self.cross_check_execution(tx_hash, &execution, stable).await?;
         tracing::warn!(payout_id, tx, "an abandoned payout was executed; charging its payees");
         self.confirm(payout, variant, execution).await
     }

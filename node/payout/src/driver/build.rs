@@ -8,22 +8,22 @@ use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::slots::TakenSlot;
-use crate::chain::{NotBuilt, SignedTransaction};
+use crate::chain::{BuildError, SignedTransaction};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::plan::search::Search;
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
 /// The failed builds of one payout.
 #[derive(Debug, Default)]
-pub(super) struct Builds {
+pub(super) struct BuildFailures {
     payout_id: u64,
     pub(super) search: Search,
 }
 
-impl Builds {
-    pub(super) fn of(&mut self, payout: &Payout) -> &mut Self {
+impl BuildFailures {
+    pub(super) fn for_payout(&mut self, payout: &Payout) -> &mut Self {
         if self.payout_id != payout.id {
             *self = Self { payout_id: payout.id, ..Self::default() };
         }
@@ -39,12 +39,12 @@ impl PayoutDriver {
         snapshot: &LedgerSnapshot,
         payout: &Payout,
         term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let tip = self.ctx.synced_tip(&self.alarms).await?;
         let nonces = self.ctx.chain.slot_of(payout, &tip).await?;
         let slot = nonces.state_of(payout.nonce);
-        if slot.is_used_for_good() {
-            return self.slot_taken(snapshot, TakenSlot::of_unsigned(payout)).await;
+        if slot.is_finally_used() {
+            return self.handle_taken_slot(snapshot, TakenSlot::for_unsigned(payout)).await;
         }
         if !slot.is_free() {
             return Err(nonces.unsettled_for(payout));
@@ -55,16 +55,16 @@ impl PayoutDriver {
             return self.release(payout, term, format!("{held} is on hold")).await;
         }
         // A search finishes first, so that one cancellation removes all faulty payees.
-        let failure = self.lane.builds.of(payout).search.due();
+        let failure = self.lane.builds.for_payout(payout).search.due();
         if failure.is_none() && self.has_excluded_payee(payout) {
             return self.release_for_payee(payout, term).await;
         }
         if payout.awaits_approval() {
             let payout_id = payout.id;
-            return Err(Obstacle::AwaitApproval { payout_id });
+            return Err(WaitReason::AwaitApproval { payout_id });
         }
         if let Some(reason) = &snapshot.paused {
-            return Err(Obstacle::Paused(reason.clone()));
+            return Err(WaitReason::Paused(reason.clone()));
         }
         if let Some(failure) = failure {
             return self.search(payout, failure, tip.topoheight, term).await;
@@ -75,10 +75,10 @@ impl PayoutDriver {
 
     /// Returns a payee that was put on hold after the reservation. Applies only while nothing is
     /// signed.
-    fn held_payee(&self, payout: &Payout) -> Result<Option<String>, Obstacle> {
+    fn held_payee(&self, payout: &Payout) -> Result<Option<String>, WaitReason> {
         self.ctx.read(|view| {
             for payee in &payout.payees {
-                if view.terms(&payee.address)?.hold.is_some() {
+                if view.miner_settings(&payee.address)?.hold.is_some() {
                     return Ok(Some(payee.address.clone()));
                 }
             }
@@ -92,14 +92,16 @@ impl PayoutDriver {
         payout: &Payout,
         topoheight: u64,
         term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let built = match self.build(payout, topoheight).await {
             Ok(built) => built,
-            Err(NotBuilt::Unreachable(obstacle)) => return Err(obstacle),
-            Err(NotBuilt::Failed(error)) => return Err(self.not_built(payout, error)),
-            Err(NotBuilt::TooDear(reason)) => return self.too_dear(payout, term, reason).await,
+            Err(BuildError::Unreachable(reason)) => return Err(reason),
+            Err(BuildError::Failed(error)) => return Err(self.handle_build_failure(payout, error)),
+            Err(BuildError::OverBudget(reason)) => {
+                return self.handle_over_budget(payout, term, reason).await;
+            }
         };
-        self.memory.suspicion.built(&payout.payees);
+        self.state.isolation.record_built(&payout.payees);
         self.clear_build_alarm();
         let (tx_hash, fee_atomic) = (hex::encode(built.tx_hash), built.fee_atomic);
         let reference_topoheight = built.reference_topoheight;
@@ -136,13 +138,13 @@ impl PayoutDriver {
         &self,
         payout: &Payout,
         topoheight: u64,
-    ) -> Result<SignedTransaction, NotBuilt> {
+    ) -> Result<SignedTransaction, BuildError> {
         let transfers = self.ctx.chain.transfers(&payout.payees);
-        let transfers = transfers.map_err(|error| NotBuilt::Failed(WalletError::other(error)))?;
+        let transfers = transfers.map_err(|error| BuildError::Failed(WalletError::other(error)))?;
         let ready = self.ready_wallet(topoheight).await;
-        let wallet = ready.map_err(NotBuilt::Unreachable)?;
-        let forgotten = wallet.forget_unsent().await;
-        forgotten.map_err(NotBuilt::Unreachable)?;
+        let wallet = ready.map_err(BuildError::Unreachable)?;
+        let cleared = wallet.forget_unsent().await;
+        cleared.map_err(BuildError::Unreachable)?;
         // Use the current fee, which may have changed since the reservation.
         let required_atomic = wallet.fee_atomic(&transfers, &payout.inputs).await?;
         let budget_atomic = payout.fee_budget_atomic();
@@ -154,9 +156,9 @@ impl PayoutDriver {
         let percent = u64::from(self.ctx.config.fee_signed_percent);
         let fee_atomic = required_atomic.saturating_mul(percent).div_ceil(100);
         let fee_atomic = fee_atomic.max(required_atomic).min(budget_atomic);
-        self.ctx.at(PayoutPoint::BeforeBuild);
+        self.ctx.run_hook(PayoutPoint::BeforeBuild);
         let built = wallet.build(payout, fee_atomic).await;
-        self.ctx.at(PayoutPoint::AfterBuild);
+        self.ctx.run_hook(PayoutPoint::AfterBuild);
         let built = built?;
         // Some wallets choose the fee themselves.
         if built.fee_atomic > budget_atomic {
@@ -165,9 +167,9 @@ impl PayoutDriver {
         Ok(built)
     }
 
-    fn over_budget(&self, fee_atomic: u64, budget_atomic: u64) -> NotBuilt {
+    fn over_budget(&self, fee_atomic: u64, budget_atomic: u64) -> BuildError {
         let currency = self.ctx.chain.currency;
-        NotBuilt::TooDear(format!(
+        BuildError::OverBudget(format!(
             "the network fee has risen to {}, but only {} is budgeted",
             currency.amount(fee_atomic),
             currency.amount(budget_atomic)
@@ -181,7 +183,7 @@ impl PayoutDriver {
         self.alarms.scoped(0).clear(AlarmKind::BuildFailing);
     }
 
-    fn note_failure(&self, detail: String) {
+    fn report_build_failure(&self, detail: String) {
         self.ctx.metrics.failed("build");
         let now_ms = self.ctx.now_ms();
         self.alarms.raise(AlarmKind::BuildFailing, detail, now_ms);
@@ -190,26 +192,26 @@ impl PayoutDriver {
     /// Handles a network fee that has risen above the budget. No payee is at fault: an unsigned
     /// payout is released and replanned with the current fee, and a signed one waits for the fee to
     /// fall.
-    async fn too_dear(
+    async fn handle_over_budget(
         &mut self,
         payout: &Payout,
         term: u64,
         reason: String,
-    ) -> Result<PayoutStep, Obstacle> {
-        self.note_failure(format!("payout {}: {reason}", payout.id));
+    ) -> Result<PayoutStep, WaitReason> {
+        self.report_build_failure(format!("payout {}: {reason}", payout.id));
         // Without a delay, a wallet with unstable estimates would cause endless replanning.
         self.retry_later(reason.clone());
         if !payout.variants.is_empty() {
-            return Err(Obstacle::NotBuilt(reason));
+            return Err(WaitReason::NotBuilt(reason));
         }
         self.release(payout, term, reason).await
     }
 
     /// Records a failed build. The payout stays open, so that an operator can cancel it, until a
     /// search finds the cause among its payees.
-    fn not_built(&mut self, payout: &Payout, error: WalletError) -> Obstacle {
-        let search = &mut self.lane.builds.of(payout).search;
-        let failed = search.note_failure(&error, self.ctx.config.builds_max);
+    fn handle_build_failure(&mut self, payout: &Payout, error: WalletError) -> WaitReason {
+        let search = &mut self.lane.builds.for_payout(payout).search;
+        let failed = search.record_failure(&error, self.ctx.config.builds_max);
         let (is_unsigned, reason) = (payout.variants.is_empty(), error.message);
         let is_search_next = is_unsigned && search.due().is_some();
         tracing::warn!(
@@ -224,13 +226,13 @@ impl PayoutDriver {
             true => ". If a payee is the cause, `raftpool payout hold` excludes it",
             false => "",
         };
-        self.note_failure(format!(
+        self.report_build_failure(format!(
             "payout {}: the wallet cannot build the transaction: {reason}{advice}",
             payout.id
         ));
         if !is_search_next && !self.ctx.chain.has_untried_wallet() {
             self.retry_later(reason.clone());
         }
-        Obstacle::NotBuilt(reason)
+        WaitReason::NotBuilt(reason)
     }
 }

@@ -9,8 +9,8 @@ use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
 /// Number of blocks before a pending transaction is evicted, and between evictions.
 pub const PENDING_BLOCKS_MAX: u64 = 5;
@@ -32,7 +32,7 @@ impl PayoutDriver {
         payout: &Payout,
         variant: usize,
         topoheight: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let tx = payout.variants[variant].tx_hash;
         let seen_now = |problem| Pending { tx, since: topoheight, problem };
         let known = self.lane.pending.take().filter(|pending| pending.tx == tx);
@@ -58,9 +58,9 @@ impl PayoutDriver {
         }
         let problem = pending.problem.clone();
         self.lane.pending = Some(pending);
-        Err(match (self.why_pending(payout, variant).await, problem) {
-            (Obstacle::Pending(tx), Some(problem)) => Obstacle::NotEvicted { tx, problem },
-            (obstacle, _) => obstacle,
+        Err(match (self.pending_reason(payout, variant).await, problem) {
+            (WaitReason::Pending(tx), Some(problem)) => WaitReason::NotEvicted { tx, problem },
+            (reason, _) => reason,
         })
     }
 }

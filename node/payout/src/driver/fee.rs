@@ -8,11 +8,11 @@ use raftpool_ledger::view::Payout;
 use tokio::time::Instant;
 
 use super::PayoutDriver;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 impl PayoutDriver {
     /// Returns whether this variant's fee is too low and the required fee is within the budget.
-    pub(super) async fn needs_dearer_variant(&self, payout: &Payout, variant: usize) -> bool {
+    pub(super) async fn needs_fee_bump(&self, payout: &Payout, variant: usize) -> bool {
         let (fee_atomic, budget_atomic) =
             (payout.variants[variant].fee_atomic, payout.fee_budget_atomic());
         let has_room = payout.variants.len() < self.ctx.config.variants_max as usize;
@@ -25,13 +25,13 @@ impl PayoutDriver {
 
     /// Returns the reason a variant is still pending. The wallet is queried only once the payout
     /// has stalled.
-    pub(super) async fn why_pending(&mut self, payout: &Payout, variant: usize) -> Obstacle {
+    pub(super) async fn pending_reason(&mut self, payout: &Payout, variant: usize) -> WaitReason {
         let stored = &payout.variants[variant];
         let (tx, fee_atomic) = (hex::encode(stored.tx_hash), stored.fee_atomic);
         let config = &self.ctx.config;
-        if !self.lane.standstill.has_lasted(config.standstill_max) {
+        if !self.lane.stall.is_stalled_for(config.stall_timeout) {
             self.lane.required_fee = None;
-            return Obstacle::Pending(tx);
+            return WaitReason::Pending(tx);
         }
         let is_fresh = |(at, _): &(Instant, _)| at.elapsed() < config.resend_interval;
         let estimate = match self.lane.required_fee.filter(is_fresh) {
@@ -40,13 +40,13 @@ impl PayoutDriver {
         };
         self.lane.required_fee = Some(estimate);
         match estimate.1 {
-            Some(required_atomic) if required_atomic > fee_atomic => Obstacle::Underpriced {
+            Some(required_atomic) if required_atomic > fee_atomic => WaitReason::Underpriced {
                 tx,
                 fee_atomic,
                 required_atomic,
                 currency: self.ctx.chain.currency,
             },
-            _ => Obstacle::Pending(tx),
+            _ => WaitReason::Pending(tx),
         }
     }
 
@@ -55,7 +55,7 @@ impl PayoutDriver {
         let transfers = chain.transfers(&payout.payees).ok()?;
         let wallet = chain.ready_wallet(None).await.ok()?;
         let estimate = wallet.fee_atomic(&transfers, &payout.inputs);
-        let patience = self.ctx.config.wallet_patience;
-        tokio::time::timeout(patience, estimate).await.ok()?.ok()
+        let timeout = self.ctx.config.wallet_timeout;
+        tokio::time::timeout(timeout, estimate).await.ok()?.ok()
     }
 }

@@ -5,9 +5,9 @@ use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
 use crate::alarm::AlarmKind;
-use crate::obstacle::Obstacle;
-use crate::plan::search::{Finding, Probe, TOKEN_ATOMIC};
+use crate::plan::search::{Probe, SearchResult, TOKEN_ATOMIC};
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
 /// Number of miner addresses validated per step.
 const AUDIT_PAGE: usize = 256;
@@ -28,9 +28,9 @@ impl PayoutDriver {
         failure: WalletError,
         topoheight: u64,
         term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let wallet = self.ready_wallet(topoheight).await?;
-        let builds = self.lane.builds.of(payout);
+        let builds = self.lane.builds.for_payout(payout);
         // A wallet that is short of funds fails on the largest amount, which is not the payee's
         // fault. Probe with real amounts only if the build was too slow.
         let amount = |atomic| match failure.kind {
@@ -41,33 +41,33 @@ impl PayoutDriver {
         let transfers: Vec<_> =
             payees.map(|payee| (payee.address.clone(), amount(payee.transfer_atomic))).collect();
         let probe = Probe { ctx: &self.ctx, wallet: &wallet, payout: Some(payout) };
-        let suspicion = &mut self.memory.suspicion;
-        let finding = builds.search.run(probe, &transfers, suspicion).await?;
+        let isolation = &mut self.state.isolation;
+        let finding = builds.search.run(probe, &transfers, isolation).await?;
         let reason = failure.message;
         tracing::info!(payout_id = payout.id, ?finding, "probed the payees");
         if let Err(error) = wallet.forget_unsent().await {
             tracing::debug!(%error, "cannot clear the wallet's cache; the next build will");
         }
         match finding {
-            Finding::Payees => self.release_for_payee(payout, term).await,
-            Finding::Size => {
+            SearchResult::Payees => self.release_for_payee(payout, term).await,
+            SearchResult::Size => {
                 self.retry_later(reason.clone());
                 self.release(payout, term, reason).await
             }
-            Finding::Nothing | Finding::Wallet => {
+            SearchResult::Nothing | SearchResult::Wallet => {
                 self.retry_later(reason.clone());
-                Err(Obstacle::NotBuilt(reason))
+                Err(WaitReason::NotBuilt(reason))
             }
-            Finding::Unfinished => Err(Obstacle::NotBuilt(reason)),
+            SearchResult::Unfinished => Err(WaitReason::NotBuilt(reason)),
         }
     }
 
     /// Returns whether a payout has a payee that is or should be excluded. An earlier version may
     /// have reserved it.
     pub(super) fn has_excluded_payee(&mut self, payout: &Payout) -> bool {
-        let suspicion = &mut self.memory.suspicion;
+        let isolation = &mut self.state.isolation;
         let mut addresses = payout.payees.iter().map(|payee| &payee.address);
-        addresses.any(|address| !suspicion.admit(&self.ctx.chain, address))
+        addresses.any(|address| !isolation.admit(&self.ctx.chain, address))
     }
 
     /// Releases a payout because of a faulty payee. The wallet works for the others, so the next
@@ -76,7 +76,7 @@ impl PayoutDriver {
         &mut self,
         payout: &Payout,
         term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let reason = "the wallet cannot pay one of the payees".to_owned();
         let released = self.release(payout, term, reason).await?;
         self.lane.retry = None;
@@ -90,37 +90,37 @@ impl PayoutDriver {
             tracing::debug!(%error, "cannot check the excluded payees");
         }
         let kind = AlarmKind::PayeeQuarantined;
-        match self.memory.suspicion.describe() {
+        match self.state.isolation.describe() {
             Some(detail) => self.alarms.raise(kind, detail, self.ctx.now_ms()),
             None => self.alarms.clear(kind),
         }
     }
 
-    fn audit_addresses(&mut self) -> Result<(), Obstacle> {
-        let audit = &mut self.memory.audit;
+    fn audit_addresses(&mut self) -> Result<(), WaitReason> {
+        let audit = &mut self.state.audit;
         if audit.is_finished {
             return Ok(());
         }
         let after = audit.after.as_deref();
         let mut page = self.ctx.read(|view| view.miners(after, AUDIT_PAGE))?;
         for miner in page.iter().filter(|miner| miner.balance_atomic > 0) {
-            self.memory.suspicion.admit(&self.ctx.chain, &miner.address);
+            self.state.isolation.admit(&self.ctx.chain, &miner.address);
         }
         audit.is_finished = page.len() < AUDIT_PAGE;
         audit.after = page.pop().map(|miner| miner.address);
         Ok(())
     }
 
-    fn drop_resolved(&mut self) -> Result<(), Obstacle> {
-        for address in self.memory.suspicion.excluded() {
+    fn drop_resolved(&mut self) -> Result<(), WaitReason> {
+        for address in self.state.isolation.excluded() {
             let is_resolved = self.ctx.read(|view| {
                 let miner = view.miner(&address)?.unwrap_or_default();
                 Ok((miner.balance_atomic == 0 && miner.in_flight_atomic == 0)
-                    || view.terms(&address)?.hold.is_some()
+                    || view.miner_settings(&address)?.hold.is_some()
                     || view.is_sold_without(&self.ctx.config.disabled_gateways, &address)?)
             })?;
             if is_resolved {
-                self.memory.suspicion.forget(&address);
+                self.state.isolation.forget(&address);
             }
         }
         Ok(())

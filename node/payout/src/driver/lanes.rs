@@ -10,15 +10,15 @@ use raftpool_ledger::view::Payout;
 use tokio::time::Instant;
 
 use super::PayoutDriver;
-use super::build::Builds;
+use super::build::BuildFailures;
 use super::eviction::Pending;
 use super::sent::SentLog;
 use super::snapshot::LedgerSnapshot;
-use super::standstill::Standstill;
+use super::stall::StallDetector;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::NonceFacts;
+use crate::chain::slots::NonceInfo;
 use crate::context::Context;
-use crate::sightings::Sightings;
+use crate::observations::ObservationCounter;
 use crate::status::PayoutStep;
 
 /// The work done in one turn.
@@ -44,36 +44,36 @@ impl Turn {
 
 /// Derived state about one payout at a time.
 pub(super) struct Lane {
-    pub(super) builds: Builds,
+    pub(super) builds: BuildFailures,
     /// Broadcasts and their results.
     pub(super) sent: SentLog,
     /// The transaction that was last seen in a mempool.
     pub(super) pending: Option<Pending>,
     /// Observations of a slot used by an unknown transaction.
-    pub(super) taken: Sightings<u64>,
+    pub(super) taken: ObservationCounter<u64>,
     /// The earliest time for the next attempt, and the last error.
     pub(super) retry: Option<(Instant, String)>,
     /// The chain state of the payout's slot.
-    pub(super) slot: Option<NonceFacts>,
+    pub(super) slot: Option<NonceInfo>,
     /// The time and result of the latest fee estimate for a stalled pending payout.
     pub(super) required_fee: Option<(Instant, Option<u64>)>,
     /// The payout that was open at the latest step, or 0 if none.
     pub(super) open_id: u64,
-    pub(super) standstill: Standstill,
+    pub(super) stall: StallDetector,
 }
 
 impl Lane {
     pub(super) fn new(ctx: &Context) -> Self {
         Self {
-            builds: Builds::default(),
+            builds: BuildFailures::default(),
             sent: SentLog::default(),
             pending: None,
-            taken: Sightings::new(ctx.config.sighting_gap),
+            taken: ObservationCounter::new(ctx.config.observation_gap),
             retry: None,
             slot: None,
             required_fee: None,
             open_id: 0,
-            standstill: Standstill::default(),
+            stall: StallDetector::default(),
         }
     }
 }
@@ -94,15 +94,15 @@ impl PayoutDriver {
         }
         let open = match self.ctx.read(|view| view.open_payouts()) {
             Ok(open) => Vec::from_iter(open.iter().map(|payout| payout.id)),
-            Err(obstacle) => return self.conclude(Err(obstacle)),
+            Err(reason) => return self.finish_turn(Err(reason)),
         };
         self.close_lanes(&open);
         let mut turns = vec![Turn::Opening];
         turns.extend(open.iter().copied().map(Turn::Payout));
-        let next = turns.iter().position(|turn| *turn > self.memory.acted);
+        let next = turns.iter().position(|turn| *turn > self.state.acted);
         turns.rotate_left(next.unwrap_or(0));
         // If no lane acts, the status shows the wait reason of the oldest payout.
-        let shown = open.first().copied().map_or(Turn::Opening, Turn::Payout);
+        let reported = open.first().copied().map_or(Turn::Opening, Turn::Payout);
         let mut waiting = PayoutStep::Waiting(String::new());
         for turn in turns {
             let step = match turn {
@@ -110,10 +110,10 @@ impl PayoutDriver {
                 turn => self.take_turn(term, turn).await,
             };
             if step.acted() {
-                self.memory.acted = turn;
+                self.state.acted = turn;
                 return step;
             }
-            if turn == shown {
+            if turn == reported {
                 waiting = step;
             }
         }
@@ -121,13 +121,13 @@ impl PayoutDriver {
     }
 
     async fn take_turn_in_lane(&mut self, term: u64, id: u64) -> PayoutStep {
-        let lane = self.memory.lanes.remove(&id);
+        let lane = self.state.lanes.remove(&id);
         let main_lane = replace(&mut self.lane, lane.unwrap_or_else(|| Lane::new(&self.ctx)));
         self.alarms = self.alarms.scoped(id);
         let step = self.take_turn(term, Turn::Payout(id)).await;
         self.alarms = self.alarms.scoped(0);
         let lane = replace(&mut self.lane, main_lane);
-        self.memory.suspicion.has_cancelled_payees |= matches!(step, PayoutStep::Released { .. });
+        self.state.isolation.has_cancelled_payees |= matches!(step, PayoutStep::Released { .. });
         if let PayoutStep::Released { reason, .. } = &step
             && lane.retry.is_some()
         {
@@ -138,12 +138,12 @@ impl PayoutDriver {
             let detail = format!("payout {id} was cancelled: {reason}");
             self.alarms.raise(AlarmKind::BuildFailing, detail, self.ctx.now_ms());
         }
-        self.memory.lanes.insert(id, lane);
+        self.state.lanes.insert(id, lane);
         step
     }
 
     fn close_lanes(&mut self, open: &[u64]) {
-        for (id, _) in self.memory.lanes.extract_if(.., |id, _| !open.contains(id)) {
+        for (id, _) in self.state.lanes.extract_if(.., |id, _| !open.contains(id)) {
             self.alarms.clear_scope(id);
         }
     }

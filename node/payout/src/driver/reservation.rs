@@ -10,39 +10,39 @@ use crate::chain::PoolWallet;
 use crate::chain::slots::{ExplainedNonces, Nonces, SlotHistory, TakenSlot};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
-use crate::plan::{Planned, Planner, Rules};
+use crate::plan::{PayoutPlan, PlanLimits, Planner};
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 use crate::wallet_start;
 
 impl PayoutDriver {
     /// Checks whether a payout is due using only the ledger, before any daemon or wallet is
     /// queried.
-    pub(super) fn check_due(&mut self, snapshot: &LedgerSnapshot) -> Result<(), Obstacle> {
-        let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
+    pub(super) fn check_due(&mut self, snapshot: &LedgerSnapshot) -> Result<(), WaitReason> {
+        let settings = snapshot.settings.as_ref().ok_or(WaitReason::NoSettings)?;
         if let Some(reason) = &snapshot.paused {
-            return Err(Obstacle::Paused(reason.clone()));
+            return Err(WaitReason::Paused(reason.clone()));
         }
         if snapshot.is_full() {
-            return Err(Obstacle::OpenLimit(snapshot.open.len()));
+            return Err(WaitReason::OpenLimit(snapshot.open.len()));
         }
         self.check_retry()?;
-        let is_searching = self.memory.suspicion.is_urgent();
+        let is_searching = self.state.isolation.is_urgent();
         let wait_ms = snapshot.due_in_ms(settings, is_searching, self.ctx.now_ms());
         if wait_ms > 0 {
-            return Err(Obstacle::NotDue(wait_ms));
+            return Err(WaitReason::NotDue(wait_ms));
         }
-        self.check_candidates(&Rules::of(settings, snapshot, self.ctx.chain.coin.params()))
+        self.check_candidates(&PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params()))
     }
 
     pub(super) async fn reserve(
         &mut self,
         snapshot: &LedgerSnapshot,
         term: u64,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         self.check_due(snapshot)?;
-        let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
+        let settings = snapshot.settings.as_ref().ok_or(WaitReason::NoSettings)?;
         let tip = self.ctx.synced_tip(&self.alarms).await?;
         wallet_start::record_missing(&self.ctx).await?;
         let payout_id = snapshot.next_payout_id;
@@ -57,11 +57,11 @@ impl PayoutDriver {
         if let Some(stop) = self.check_spends(snapshot, &wallet).await? {
             return Ok(stop);
         }
-        let (held, owed_atomic) = self.check_solvency(snapshot, &wallet).await?;
-        let rules = Rules::of(settings, snapshot, self.ctx.chain.coin.params());
+        let (holdings, owed_atomic) = self.check_solvency(snapshot, &wallet).await?;
+        let rules = PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params());
         let planned = self.plan_payout(snapshot, &rules, &wallet).await?;
         let pool_fee_budget_atomic = planned.pool_fee_budget_atomic;
-        self.check_covered(snapshot, held, owed_atomic + u128::from(pool_fee_budget_atomic))?;
+        self.check_covered(snapshot, holdings, owed_atomic + u128::from(pool_fee_budget_atomic))?;
         let (count, amount_atomic) = totals(&planned.payees);
         let abandoned = snapshot.executable_abandoned.iter().map(|payout| payout.id);
         let body = Body::ReservePayout(ReservePayout {
@@ -73,15 +73,15 @@ impl PayoutDriver {
             inputs: planned.inputs.iter().map(|input| input.to_vec()).collect(),
             reserved_height: planned.inputs.first().map_or(0, |_| tip.topoheight),
             continues_round: planned.continues_round,
-            defunct_payout_ids: abandoned.filter(|id| self.memory.defunct.contains(id)).collect(),
+            defunct_payout_ids: abandoned.filter(|id| self.state.defunct.contains(id)).collect(),
         });
         let (before, after) = (PayoutPoint::BeforeReserve, PayoutPoint::AfterReserve);
         let proposal = Proposal { step: "reserve_payout", before, after, body };
-        if let Err(obstacle) = self.propose(proposal).await {
-            if matches!(obstacle, Obstacle::Rejected { .. }) {
-                self.retry_later(obstacle.to_string());
+        if let Err(reason) = self.propose(proposal).await {
+            if matches!(reason, WaitReason::Rejected { .. }) {
+                self.retry_later(reason.to_string());
             }
-            return Err(obstacle);
+            return Err(reason);
         }
         tracing::info!(
             step = "reserve",
@@ -101,7 +101,7 @@ impl PayoutDriver {
         &mut self,
         snapshot: &LedgerSnapshot,
         slot: u64,
-    ) -> Result<Option<PayoutStep>, Obstacle> {
+    ) -> Result<Option<PayoutStep>, WaitReason> {
         let explained = match snapshot.next_slot {
             Some(explained) => explained,
             None => {
@@ -111,13 +111,13 @@ impl PayoutDriver {
             }
         };
         let history = explained.history_of(slot);
-        if let SlotHistory::Behind(obstacle) = history {
-            return Err(self.slot_behind(slot, obstacle));
+        if let SlotHistory::Behind(reason) = history {
+            return Err(self.slot_behind(slot, reason));
         }
-        self.memory.behind.clear();
+        self.state.behind.clear();
         self.alarms.clear(AlarmKind::NonceBehind);
         if let SlotHistory::Unexplained(taken) = history {
-            return self.slot_taken(snapshot, taken).await.map(Some);
+            return self.handle_taken_slot(snapshot, taken).await.map(Some);
         }
         self.lane.taken.clear();
         self.alarms.clear(AlarmKind::ForeignSpend);
@@ -132,7 +132,7 @@ impl PayoutDriver {
         &mut self,
         snapshot: &LedgerSnapshot,
         wallet: &PoolWallet,
-    ) -> Result<Option<PayoutStep>, Obstacle> {
+    ) -> Result<Option<PayoutStep>, WaitReason> {
         if !self.ctx.chain.has_outputs() {
             return Ok(None);
         }
@@ -148,8 +148,8 @@ impl PayoutDriver {
         spends.sort_by_key(|spend| spend.topoheight);
         for spend in spends.iter().rev() {
             if self.ctx.read(|view| view.payout_id_of(&spend.hash))?.is_none() {
-                let taken = TakenSlot::of_unknown(spend.hash, spend.topoheight);
-                return self.slot_taken(snapshot, taken).await.map(Some);
+                let taken = TakenSlot::for_unknown_tx(spend.hash, spend.topoheight);
+                return self.handle_taken_slot(snapshot, taken).await.map(Some);
             }
         }
         self.lane.taken.clear();
@@ -158,16 +158,16 @@ impl PayoutDriver {
     }
 
     /// Tolerates a briefly lagging daemon, and raises an alarm if the lag persists.
-    fn slot_behind(&mut self, slot: u64, obstacle: Obstacle) -> Obstacle {
-        if self.memory.behind.add(&slot) >= self.ctx.config.foreign_sightings {
-            let detail = format!("{obstacle}: check whether the daemon or the ledger is wrong");
+    fn slot_behind(&mut self, slot: u64, reason: WaitReason) -> WaitReason {
+        if self.state.behind.add(&slot) >= self.ctx.config.foreign_observations {
+            let detail = format!("{reason}: check whether the daemon or the ledger is wrong");
             self.alarms.raise(AlarmKind::NonceBehind, detail, self.ctx.now_ms());
         }
-        obstacle
+        reason
     }
 
     /// Fails if no balance is currently payable.
-    fn check_candidates(&mut self, rules: &Rules) -> Result<(), Obstacle> {
+    fn check_candidates(&mut self, rules: &PlanLimits) -> Result<(), WaitReason> {
         let found = self.planner().candidates(rules).map(drop);
         if found.is_err() {
             self.alarms.clear(AlarmKind::PoolFeesTooLow);
@@ -179,18 +179,18 @@ impl PayoutDriver {
     async fn plan_payout(
         &mut self,
         snapshot: &LedgerSnapshot,
-        rules: &Rules,
+        rules: &PlanLimits,
         wallet: &PoolWallet,
-    ) -> Result<Planned, Obstacle> {
-        let attempts = Claims::attempts(snapshot, &self.memory.defunct);
+    ) -> Result<PayoutPlan, WaitReason> {
+        let attempts = Claims::attempts(snapshot, &self.state.defunct);
         let planned = self.planner().plan(rules, wallet, &attempts).await;
         match &planned {
-            Err(obstacle @ Obstacle::PoolFeesTooLow { .. }) => {
+            Err(reason @ WaitReason::PoolFeesTooLow { .. }) => {
                 let kind = AlarmKind::PoolFeesTooLow;
-                self.alarms.raise(kind, obstacle.to_string(), self.ctx.now_ms());
-                self.retry_later(obstacle.to_string());
+                self.alarms.raise(kind, reason.to_string(), self.ctx.now_ms());
+                self.retry_later(reason.to_string());
             }
-            Err(obstacle @ Obstacle::FeesTooHigh { .. }) => self.retry_later(obstacle.to_string()),
+            Err(reason @ WaitReason::FeesTooHigh { .. }) => self.retry_later(reason.to_string()),
             Err(_) => {}
             Ok(_) => self.alarms.clear(AlarmKind::PoolFeesTooLow),
         }
@@ -198,7 +198,7 @@ impl PayoutDriver {
     }
 
     fn planner(&mut self) -> Planner<'_> {
-        Planner { ctx: &self.ctx, suspicion: &mut self.memory.suspicion }
+        Planner { ctx: &self.ctx, isolation: &mut self.state.isolation }
     }
 }
 

@@ -4,26 +4,26 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use raftpool_coin::payout::Answer;
+use raftpool_coin::payout::SubmitStatus;
 use raftpool_ledger::view::{Payout, Variant};
 use tokio::time::Instant;
 
-use crate::decision::Sent;
+use crate::decision::SendState;
 
 #[derive(Debug, Default)]
 pub(super) struct SentLog {
     payout_id: u64,
-    sendings: u64,
+    send_count: u64,
     conflicts: u32,
     variants: HashMap<[u8; 32], Entry>,
 }
 
 #[derive(Debug)]
 struct Entry {
-    refusals: u32,
+    rejections: u32,
     order: u64,
     at: Instant,
-    answer: String,
+    response: String,
 }
 
 impl SentLog {
@@ -35,39 +35,43 @@ impl SentLog {
     }
 
     /// Returns the send state of each of the payout's variants, in order.
-    pub(super) fn of(&self, payout: &Payout, resend_interval: Duration) -> Vec<Sent> {
+    pub(super) fn send_states(&self, payout: &Payout, resend_interval: Duration) -> Vec<SendState> {
         let now = Instant::now();
-        let remembered = |variant: &Variant| {
+        let send_state = |variant: &Variant| {
             let Some(entry) = self.variants.get(&variant.tx_hash) else {
-                return Sent { is_due: true, ..Sent::default() };
+                return SendState { is_due: true, ..SendState::default() };
             };
             let is_due = now.duration_since(entry.at) >= resend_interval;
-            Sent { refusals: entry.refusals, order: entry.order, is_due }
+            SendState { rejections: entry.rejections, order: entry.order, is_due }
         };
-        payout.variants.iter().map(remembered).collect()
+        payout.variants.iter().map(send_state).collect()
     }
 
     /// Returns the daemons' latest response for `tx`.
-    pub(super) fn answer(&self, tx: [u8; 32]) -> String {
-        self.variants.get(&tx).map_or_else(|| "none yet".into(), |entry| entry.answer.clone())
+    pub(super) fn response(&self, tx: [u8; 32]) -> String {
+        self.variants.get(&tx).map_or_else(|| "none yet".into(), |entry| entry.response.clone())
     }
 
     /// Records a response and its description.
-    pub(super) fn note(&mut self, tx: [u8; 32], answer: Answer, text: &str) {
-        self.sendings += 1;
-        let refusals = self.variants.get(&tx).map_or(0, |entry| entry.refusals);
-        let refusals = match answer {
-            Answer::Refused => refusals.saturating_add(1),
-            Answer::Taken => 0,
-            Answer::TryLater | Answer::SlotContested | Answer::Unknown => refusals,
+    pub(super) fn record(&mut self, tx: [u8; 32], response: SubmitStatus, text: &str) {
+        self.send_count += 1;
+        let rejections = self.variants.get(&tx).map_or(0, |entry| entry.rejections);
+        let rejections = match response {
+            SubmitStatus::Rejected => rejections.saturating_add(1),
+            SubmitStatus::Accepted => 0,
+            SubmitStatus::TryLater | SubmitStatus::SlotContested | SubmitStatus::Unknown => {
+                rejections
+            }
         };
-        match answer {
-            Answer::SlotContested => self.conflicts = self.conflicts.saturating_add(1),
-            Answer::Unknown => {}
-            Answer::Taken | Answer::TryLater | Answer::Refused => self.conflicts = 0,
+        match response {
+            SubmitStatus::SlotContested => self.conflicts = self.conflicts.saturating_add(1),
+            SubmitStatus::Unknown => {}
+            SubmitStatus::Accepted | SubmitStatus::TryLater | SubmitStatus::Rejected => {
+                self.conflicts = 0
+            }
         }
-        let (order, at, answer) = (self.sendings, Instant::now(), text.to_owned());
-        self.variants.insert(tx, Entry { refusals, order, at, answer });
+        let (order, at, response) = (self.send_count, Instant::now(), text.to_owned());
+        self.variants.insert(tx, Entry { rejections, order, at, response });
     }
 
     /// Returns the number of consecutive responses reporting that another transaction holds the

@@ -77,7 +77,7 @@ impl LedgerSnapshot {
             newest_was_released,
             next_slot: next_slot.map(|next| next.used_below(floor).accepted_below(accepted)),
             // A command is stamped with the later of the two times.
-            taken_today_atomic: view.payouts_taken_on_day_of(now_ms.max(view.time_ms()?))?,
+            taken_today_atomic: view.payout_debits_on_day(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
             has_corrections: view.finalized_version()?.version >= CORRECTIONS_VERSION,

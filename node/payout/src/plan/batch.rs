@@ -17,10 +17,10 @@ pub(super) fn fill(
     let (mut first_skipped, mut skipped) = (None, 0);
     loop {
         let batch = &candidates[..candidates.len().min(payees_max)];
-        let fitting = coin.fitting_into_transaction(batch).min(batch.len());
+        let fitting = coin.payees_per_transaction(batch).min(batch.len());
         if fitting == batch.len() || skipped == SKIPPED_MAX {
             candidates.truncate(fitting);
-            return first_skipped.is_some_and(|place| place < fitting);
+            return first_skipped.is_some_and(|position| position < fitting);
         }
         first_skipped.get_or_insert(fitting);
         candidates.remove(fitting);

@@ -15,7 +15,7 @@ pub(crate) struct FeeLimits {
 }
 
 #[derive(Debug, PartialEq)]
-pub(crate) enum FeeShares {
+pub(crate) enum FeeSplit {
     /// Pay these payees, each with an equal share of the budget.
     Pay(Vec<Payee>),
     /// The smallest balances cannot afford the fee. Estimate again for this many of the largest.
@@ -23,14 +23,14 @@ pub(crate) enum FeeShares {
 }
 
 /// Splits the estimated fee among `candidates`, which must be sorted by descending balance.
-pub(crate) fn share_fee(
+pub(crate) fn split_fee(
     candidates: &[(String, u64)],
     fee_estimate_atomic: u64,
     limits: FeeLimits,
-) -> FeeShares {
+) -> FeeSplit {
     let payees = candidates.len() as u128;
     if payees == 0 {
-        return FeeShares::Fewer(0);
+        return FeeSplit::Fewer(0);
     }
     let share_at = |percent: u32| {
         let budget = u128::from(fee_estimate_atomic) * u128::from(percent);
@@ -43,23 +43,23 @@ pub(crate) fn share_fee(
         .min(limits.available_atomic / payees);
     let wanted = share_at(limits.budget_percent).min(affordable);
     let share = wanted.max(share_at(limits.headroom_percent));
-    let bearable = |balance: u64| {
+    let can_afford = |balance: u64| {
         let balance = u128::from(balance);
         share < balance && share * 100 <= balance * u128::from(limits.share_max_percent)
     };
-    let keep = candidates.iter().take_while(|(_, balance)| bearable(*balance)).count();
+    let keep = candidates.iter().take_while(|(_, balance)| can_afford(*balance)).count();
     let Ok(share) = u64::try_from(share) else {
-        return FeeShares::Fewer(0);
+        return FeeSplit::Fewer(0);
     };
     if keep < candidates.len() {
-        return FeeShares::Fewer(keep);
+        return FeeSplit::Fewer(keep);
     }
     let payee = |(address, balance): &(String, u64)| Payee {
         address: address.clone(),
         debit_atomic: *balance,
         transfer_atomic: balance.saturating_sub(share),
     };
-    FeeShares::Pay(candidates.iter().map(payee).collect())
+    FeeSplit::Pay(candidates.iter().map(payee).collect())
 }
 
 /// Returns the sum of the payees' fee shares, which is the maximum fee of the transaction.
@@ -84,9 +84,8 @@ mod tests {
     }
 
     #[test]
-    fn shares_are_equal_rounded_up_and_cover_the_estimate_with_headroom() {
-        let FeeShares::Pay(payees) = share_fee(&candidates(&[5000, 4000, 3000]), 101, LIMITS)
-        else {
+    fn equal_rounded_up_shares_cover_estimate_with_headroom() {
+        let FeeSplit::Pay(payees) = split_fee(&candidates(&[5000, 4000, 3000]), 101, LIMITS) else {
             panic!("all three can bear 43");
         };
         // 101 * 1.25 = 126.25, rounded up to 127; a third of it rounded up is 43.
@@ -97,24 +96,24 @@ mod tests {
     }
 
     #[test]
-    fn payees_for_whom_the_fee_is_too_much_are_left_out() {
+    fn payees_that_cannot_afford_the_fee_are_left_out() {
         // A share of 42 is at most a tenth of 420, but more than a tenth of 419.
-        assert_eq!(share_fee(&candidates(&[5000, 420, 419]), 100, LIMITS), FeeShares::Fewer(2));
+        assert_eq!(split_fee(&candidates(&[5000, 420, 419]), 100, LIMITS), FeeSplit::Fewer(2));
         assert!(matches!(
-            share_fee(&candidates(&[5000, 4200, 420]), 100, LIMITS),
-            FeeShares::Pay(_)
+            split_fee(&candidates(&[5000, 4200, 420]), 100, LIMITS),
+            FeeSplit::Pay(_)
         ));
-        assert_eq!(share_fee(&candidates(&[10]), 100, LIMITS), FeeShares::Fewer(0));
-        assert_eq!(share_fee(&[], 100, LIMITS), FeeShares::Fewer(0));
+        assert_eq!(split_fee(&candidates(&[10]), 100, LIMITS), FeeSplit::Fewer(0));
+        assert_eq!(split_fee(&[], 100, LIMITS), FeeSplit::Fewer(0));
     }
 
     #[test]
-    fn the_budget_grows_as_far_as_the_payers_can_afford_and_excludes_nobody() {
+    fn budget_grows_while_affordable_without_excluding_payees() {
         let budget = |balance, available_atomic| {
             let limits = FeeLimits { budget_percent: 200, available_atomic, ..LIMITS };
-            match share_fee(&candidates(&[balance]), 100, limits) {
-                FeeShares::Pay(payees) => fee_budget_atomic(&payees),
-                FeeShares::Fewer(_) => 0,
+            match split_fee(&candidates(&[balance]), 100, limits) {
+                FeeSplit::Pay(payees) => fee_budget_atomic(&payees),
+                FeeSplit::Fewer(_) => 0,
             }
         };
         let by_balance = [9_000, 1_500, 1_250, 1_249].map(|balance| budget(balance, u128::MAX));
@@ -123,14 +122,14 @@ mod tests {
     }
 
     #[test]
-    fn absurd_estimates_pay_nobody_and_do_not_overflow() {
-        assert_eq!(share_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS), FeeShares::Fewer(0));
+    fn huge_estimate_excludes_all_payees_without_overflow() {
+        assert_eq!(split_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS), FeeSplit::Fewer(0));
     }
 
     #[test]
-    fn a_transfer_is_always_positive_even_without_a_limit_on_the_share() {
+    fn transfer_is_positive_without_a_share_limit() {
         let limits = FeeLimits { headroom_percent: 100, share_max_percent: 100, ..LIMITS };
-        assert_eq!(share_fee(&candidates(&[100]), 100, limits), FeeShares::Fewer(0));
-        assert!(matches!(share_fee(&candidates(&[101]), 100, limits), FeeShares::Pay(_)));
+        assert_eq!(split_fee(&candidates(&[100]), 100, limits), FeeSplit::Fewer(0));
+        assert!(matches!(split_fee(&candidates(&[101]), 100, limits), FeeSplit::Pay(_)));
     }
 }

@@ -15,10 +15,10 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Payout};
 use tokio::time::Instant;
 
-use super::suspicion::Suspicion;
+use super::quarantine::PayeeIsolation;
 use crate::chain::PoolWallet;
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The amount of a probe that tests only the address.
 pub(crate) const TOKEN_ATOMIC: u64 = 1;
@@ -40,7 +40,7 @@ pub(crate) struct Probe<'a> {
 
 /// The result of one step of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Finding {
+pub(crate) enum SearchResult {
     /// Payees were quarantined.
     Payees,
     /// Each payee succeeds alone, but together they fail.
@@ -70,7 +70,7 @@ pub(crate) struct Search {
 
 impl Search {
     /// Counts a failure. A search is due after `failures_max`, or at once if the wallet blames a payee.
-    pub(crate) fn note_failure(&mut self, error: &WalletError, failures_max: u32) -> u32 {
+    pub(crate) fn record_failure(&mut self, error: &WalletError, failures_max: u32) -> u32 {
         self.failures = self.failures.saturating_add(1);
         self.is_due = error.kind == WalletErrorKind::Payee || self.failures >= failures_max;
         self.error = Some(error.clone());
@@ -88,22 +88,22 @@ impl Search {
         &mut self,
         probe: Probe<'_>,
         transfers: &[(String, u64)],
-        suspicion: &mut Suspicion,
-    ) -> Result<Finding, Obstacle> {
+        isolation: &mut PayeeIsolation,
+    ) -> Result<SearchResult, WaitReason> {
         let began = Instant::now();
         let mut has_just_succeeded = false;
         for transfer @ (address, _) in transfers {
-            while !self.passed.contains(address) && !suspicion.is_left_out(address) {
+            while !self.passed.contains(address) && !isolation.is_excluded(address) {
                 if began.elapsed() >= STEP_TIME_MAX {
-                    return Ok(Finding::Unfinished);
+                    return Ok(SearchResult::Unfinished);
                 }
-                if !has_just_succeeded && !self.find_control(probe, suspicion).await? {
+                if !has_just_succeeded && !self.find_control(probe, isolation).await? {
                     probe.wallet.demote();
                     if probe.has_crashed().await {
-                        return Ok(Finding::Unfinished);
+                        return Ok(SearchResult::Unfinished);
                     }
                     self.is_due = false;
-                    return Ok(Finding::Wallet);
+                    return Ok(SearchResult::Wallet);
                 }
                 let result = probe.run(slice::from_ref(transfer)).await;
                 has_just_succeeded = result.is_ok();
@@ -114,28 +114,28 @@ impl Search {
                     }
                     Err(_) if self.failed_once.insert(address.clone()) => {}
                     Err(reason) => {
-                        suspicion.quarantine(address, reason, probe.ctx.config.payee_quarantine);
+                        isolation.quarantine(address, reason, probe.ctx.config.payee_quarantine);
                     }
                 }
             }
         }
         *self = Self::default();
-        if transfers.iter().any(|(to, _)| suspicion.is_left_out(to)) {
-            return Ok(Finding::Payees);
+        if transfers.iter().any(|(to, _)| isolation.is_excluded(to)) {
+            return Ok(SearchResult::Payees);
         }
         if transfers.len() > 1 && probe.run(transfers).await.is_err() {
-            suspicion.split(transfers.iter().map(|(address, _)| address.clone()));
-            return Ok(Finding::Size);
+            isolation.split(transfers.iter().map(|(address, _)| address.clone()));
+            return Ok(SearchResult::Size);
         }
-        Ok(Finding::Nothing)
+        Ok(SearchResult::Nothing)
     }
 
     /// Returns whether the wallet works for any address. Successive calls cycle through all miners.
     async fn find_control(
         &mut self,
         probe: Probe<'_>,
-        suspicion: &Suspicion,
-    ) -> Result<bool, Obstacle> {
+        isolation: &PayeeIsolation,
+    ) -> Result<bool, WaitReason> {
         if probe.has_crashed().await {
             return Ok(false);
         }
@@ -152,7 +152,7 @@ impl Search {
         let paid = paid.filter(|_| !was_tried);
         let mut probed = 0;
         for address in paid.iter().chain(&miners) {
-            if probed > paid.iter().len() + 1 && began.elapsed() >= ctx.config.wallet_patience {
+            if probed > paid.iter().len() + 1 && began.elapsed() >= ctx.config.wallet_timeout {
                 break;
             }
             if miners.contains(address) {
@@ -160,7 +160,7 @@ impl Search {
             }
             let coin = &ctx.chain.coin;
             let is_payable = coin.check_payee(address).is_ok() && !coin.is_pool(address);
-            if !is_payable || suspicion.is_left_out(address) {
+            if !is_payable || isolation.is_excluded(address) {
                 continue;
             }
             if probe.run(&[(address.clone(), TOKEN_ATOMIC)]).await.is_ok() {

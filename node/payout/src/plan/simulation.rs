@@ -9,26 +9,26 @@ use raftpool_ledger::command::{Payee, Provider, Settings};
 use raftpool_ledger::view::{LedgerView, Miner};
 
 use crate::context::Context;
-use crate::driver::insight::Insight;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
+use crate::driver::view::DriverView;
 use crate::plan::claims::Claims;
+use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::Search;
-use crate::plan::suspicion::Suspicion;
-use crate::plan::{Planned, Planner, Rules};
+use crate::plan::{PayoutPlan, PlanLimits, Planner};
+use crate::wait_reason::WaitReason;
 
 /// Number of miners read per page.
 const PAGE: usize = 1_000;
 /// Maximum number of miners examined, which bounds the run time.
 const MINERS_MAX: usize = 20_000;
 /// Maximum number of unpaid miners that are listed. The others are only counted.
-const LEFT_OUT_NAMED: usize = 100;
+const LEFT_OUT_LISTED_MAX: usize = 100;
 
 /// The result of a payout dry run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Simulation {
     /// The current reasons to wait. A payout would be reserved if this is empty.
-    pub obstacles: Vec<String>,
+    pub blockers: Vec<String>,
     /// The payees and their amounts. Empty if no payout can be planned.
     pub payees: Vec<Payee>,
     /// The network fee budget that would be taken from the pool's fees.
@@ -98,32 +98,43 @@ impl LeftOutReason {
 }
 
 /// Plans the next payout and lists the miners that it leaves out.
-pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulation, Obstacle> {
-    let Insight { is_leading, mut suspicion, defunct, .. } = insight;
+pub(crate) async fn simulate(
+    ctx: &Context,
+    driver_view: DriverView,
+) -> Result<Simulation, WaitReason> {
+    let DriverView { is_leading, mut isolation, defunct, .. } = driver_view;
     // Do not resume the driver's payee search, which can take minutes.
-    suspicion.estimates = Search::default();
+    isolation.estimates = Search::default();
     let now_ms = ctx.now_ms();
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
-    let settings = snapshot.settings.clone().ok_or(Obstacle::NoSettings)?;
-    let rules = Rules::of(&settings, &snapshot, ctx.chain.coin.params());
-    let mut obstacles = waits(&snapshot, &settings, &suspicion, now_ms);
-    let mut planner = Planner { ctx, suspicion: &mut suspicion };
-    let candidates = planner.candidates(&rules).unwrap_or_default();
+    let settings = snapshot.settings.clone().ok_or(WaitReason::NoSettings)?;
+    let limits = PlanLimits::new(&settings, &snapshot, ctx.chain.coin.params());
+    let mut blockers = wait_reasons(&snapshot, &settings, &isolation, now_ms);
+    let mut planner = Planner { ctx, isolation: &mut isolation };
+    let candidates = planner.candidates(&limits).unwrap_or_default();
     let planned = match ctx.chain.ready_wallet(None).await {
-        Ok(wallet) => planner.plan(&rules, &wallet, &Claims::attempts(&snapshot, &defunct)).await,
-        Err(obstacle) => Err(obstacle),
+        Ok(wallet) => planner.plan(&limits, &wallet, &Claims::attempts(&snapshot, &defunct)).await,
+        Err(reason) => Err(reason),
     };
-    let fee_decides = matches!(planned, Ok(_) | Err(Obstacle::FeesTooHigh { .. }));
-    let planned = planned.unwrap_or_else(|obstacle| {
-        obstacles.push(obstacle.to_string());
-        Planned::default()
+    let is_limited_by_fee = matches!(planned, Ok(_) | Err(WaitReason::FeesTooHigh { .. }));
+    let planned = planned.unwrap_or_else(|reason| {
+        blockers.push(reason.to_string());
+        PayoutPlan::default()
     });
-    let reasons = Reasons::new(ctx, &rules, &candidates, &planned, &suspicion, fee_decides);
-    let (left_out, left_out_counts, is_complete) = ctx.read(|view| reasons.of_all(view))?;
+    let classifier = ExclusionClassifier::new(
+        ctx,
+        &limits,
+        &candidates,
+        &planned,
+        &isolation,
+        is_limited_by_fee,
+    );
+    let (left_out, left_out_counts, is_complete) =
+        ctx.read(|view| classifier.classify_all(view))?;
     let needs_approval =
         ctx.read(|view| view.payout_needs_approval(&settings, &planned.payees, now_ms))?;
     Ok(Simulation {
-        obstacles,
+        blockers,
         needs_approval,
         payees: planned.payees,
         pool_fee_budget_atomic: planned.pool_fee_budget_atomic,
@@ -135,70 +146,70 @@ pub(crate) async fn simulate(ctx: &Context, insight: Insight) -> Result<Simulati
 }
 
 /// Returns the reasons the driver would wait before planning.
-fn waits(
+fn wait_reasons(
     snapshot: &LedgerSnapshot,
     settings: &Settings,
-    suspicion: &Suspicion,
+    isolation: &PayeeIsolation,
     now_ms: u64,
 ) -> Vec<String> {
-    let mut waits = Vec::new();
+    let mut wait_reasons = Vec::new();
     if let Some(reason) = &snapshot.paused {
-        waits.push(Obstacle::Paused(reason.clone()).to_string());
+        wait_reasons.push(WaitReason::Paused(reason.clone()).to_string());
     }
     if let Some(open) = snapshot.open.first().filter(|_| snapshot.is_full()) {
-        waits.push(format!("payout {} is not final yet", open.id));
+        wait_reasons.push(format!("payout {} is not final yet", open.id));
     }
-    let wait_ms = snapshot.due_in_ms(settings, suspicion.is_urgent(), now_ms);
+    let wait_ms = snapshot.due_in_ms(settings, isolation.is_urgent(), now_ms);
     if wait_ms > 0 {
-        waits.push(Obstacle::NotDue(wait_ms).to_string());
+        wait_reasons.push(WaitReason::NotDue(wait_ms).to_string());
     }
-    waits
+    wait_reasons
 }
 
 /// Determines why a miner is not among the payees.
-struct Reasons<'a> {
+struct ExclusionClassifier<'a> {
     coin: &'a dyn PayoutChain,
-    rules: &'a Rules,
+    limits: &'a PlanLimits,
     candidates: BTreeSet<&'a str>,
     payees: BTreeSet<&'a str>,
-    suspicion: &'a Suspicion,
+    isolation: &'a PayeeIsolation,
     disabled_gateways: &'a [Provider],
     now_ms: u64,
     /// Whether a candidate that is not a payee was dropped because of the fee.
-    fee_decides: bool,
+    is_limited_by_fee: bool,
     /// Whether the daily limit leaves no room for another payee.
     is_day_full: bool,
 }
 
 type LeftOutMiners = (Vec<LeftOut>, BTreeMap<&'static str, u64>, bool);
 
-impl<'a> Reasons<'a> {
+impl<'a> ExclusionClassifier<'a> {
     fn new(
         ctx: &'a Context,
-        rules: &'a Rules,
+        limits: &'a PlanLimits,
         candidates: &'a [(String, u64)],
-        planned: &'a Planned,
-        suspicion: &'a Suspicion,
-        fee_decides: bool,
+        planned: &'a PayoutPlan,
+        isolation: &'a PayeeIsolation,
+        is_limited_by_fee: bool,
     ) -> Self {
         let taken: u128 = candidates.iter().map(|(_, each)| u128::from(*each)).sum();
-        let is_day_full = rules.left_today_atomic.is_some_and(|left| {
-            u128::from(left).saturating_sub(taken) < u128::from(rules.threshold_atomic)
+        let is_day_full = limits.left_today_atomic.is_some_and(|left| {
+            u128::from(left).saturating_sub(taken) < u128::from(limits.threshold_atomic)
         });
         Self {
             coin: &*ctx.chain.coin,
-            rules,
+            limits,
             candidates: candidates.iter().map(|(each, _)| each.as_str()).collect(),
             payees: planned.payees.iter().map(|p| p.address.as_str()).collect(),
-            suspicion,
+            isolation,
             disabled_gateways: &ctx.config.disabled_gateways,
             now_ms: ctx.now_ms(),
-            fee_decides,
+            is_limited_by_fee,
             is_day_full,
         }
     }
 
-    fn of_all(&self, view: &LedgerView<'_>) -> Result<LeftOutMiners, StateError> {
+    fn classify_all(&self, view: &LedgerView<'_>) -> Result<LeftOutMiners, StateError> {
         let mut left_out = Vec::new();
         let mut counts = BTreeMap::new();
         let mut after: Option<String> = None;
@@ -209,7 +220,7 @@ impl<'a> Reasons<'a> {
             after = page.last().map(|miner| miner.address.clone());
             let is_last = page.len() < PAGE;
             for miner in page {
-                if let Some(reason) = self.of(view, &miner)? {
+                if let Some(reason) = self.classify(view, &miner)? {
                     *counts.entry(reason.as_str()).or_default() += 1;
                     left_out.push(LeftOut {
                         address: miner.address,
@@ -219,14 +230,14 @@ impl<'a> Reasons<'a> {
                 }
             }
             left_out.sort_by_key(|left| Reverse(left.balance_atomic));
-            left_out.truncate(LEFT_OUT_NAMED);
+            left_out.truncate(LEFT_OUT_LISTED_MAX);
             if is_last || seen >= MINERS_MAX {
                 return Ok((left_out, counts, is_last));
             }
         }
     }
 
-    fn of(
+    fn classify(
         &self,
         view: &LedgerView<'_>,
         miner: &Miner,
@@ -238,18 +249,18 @@ impl<'a> Reasons<'a> {
         if address == self.coin.pool_address() {
             return Ok(Some(LeftOutReason::PoolItself));
         }
-        let terms = view.terms(address)?;
+        let terms = view.miner_settings(address)?;
         if let Some(hold) = terms.hold {
             return Ok(Some(LeftOutReason::Held(hold.reason)));
         }
         if view.is_sold_without(self.disabled_gateways, address)? {
             let state = match view.sale_quote(address, self.now_ms)? {
                 Ok(_) => "a sale is due".to_owned(),
-                Err(obstacle) => obstacle.to_string(),
+                Err(reason) => reason.to_string(),
             };
             return Ok(Some(LeftOutReason::Gateway(state)));
         }
-        let threshold_atomic = terms.threshold_atomic.max(self.rules.threshold_atomic);
+        let threshold_atomic = terms.threshold_atomic.max(self.limits.threshold_atomic);
         if miner.balance_atomic < threshold_atomic {
             return Ok(Some(LeftOutReason::BelowThreshold { threshold_atomic }));
         }
@@ -258,11 +269,11 @@ impl<'a> Reasons<'a> {
         if self.coin.is_pool(address) {
             return Ok(Some(LeftOutReason::PoolItself));
         }
-        if let Some(reason) = self.suspicion.why_left_out(address) {
+        if let Some(reason) = self.isolation.exclusion_reason(address) {
             return Ok(Some(LeftOutReason::Quarantined(reason.to_owned())));
         }
         Ok(Some(match self.candidates.contains(address) {
-            true if self.fee_decides => LeftOutReason::FeeTooHigh,
+            true if self.is_limited_by_fee => LeftOutReason::FeeTooHigh,
             true => LeftOutReason::NotPlanned,
             false if self.is_day_full => LeftOutReason::DailyLimit,
             false => LeftOutReason::NoRoom,

@@ -10,23 +10,23 @@ use raftpool_ledger::command::ExecutedSpend;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 
 use super::Reconciliation;
-use super::payees::{owner, payees_of};
+use super::payees::{owning_payout, payees_of};
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// Number of recent payouts searched for a match, in addition to the open ones.
-const SEARCHED: usize = 256;
+const SEARCH_DEPTH: usize = 256;
 
 impl Reconciliation {
-    pub(super) async fn explain_outputs(
+    pub(super) async fn match_outputs(
         &mut self,
         ctx: &Context,
         from: u64,
         pending: &[Input],
         mut history: Vec<WalletSpend>,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         let records = ctx.read(|view| {
-            Ok([view.open_payouts()?, view.stored_payouts(None, SEARCHED)?].concat())
+            Ok([view.open_payouts()?, view.stored_payouts(None, SEARCH_DEPTH)?].concat())
         })?;
         let is_expected = |input: &Input| {
             let mut signed = records.iter().filter(|it| it.status == PayoutStatus::Signed);
@@ -42,9 +42,9 @@ impl Reconciliation {
         history.retain(|spend| spend.topoheight >= from);
         // Matched transactions come first, because recording them frees the amounts that their
         // payouts hold in flight.
-        history.sort_by_key(|spend| (explanation(&records, spend).is_none(), spend.topoheight));
+        history.sort_by_key(|spend| (matching_payout(&records, spend).is_none(), spend.topoheight));
         for spend in history {
-            let owner = ctx.read(|view| owner(view, &spend.hash))?;
+            let owner = ctx.read(|view| owning_payout(view, &spend.hash))?;
             let status = owner.as_ref().map(|payout| &payout.status);
             if matches!(status, Some(PayoutStatus::Confirmed { .. })) {
                 continue;
@@ -59,7 +59,7 @@ impl Reconciliation {
                 ));
                 continue;
             };
-            let record = owner.as_ref().or_else(|| explanation(&records, &spend));
+            let record = owner.as_ref().or_else(|| matching_payout(&records, &spend));
             self.spends.push(ExecutedSpend {
                 nonce: 0,
                 tx_hash: spend.hash.to_vec(),
@@ -76,7 +76,7 @@ impl Reconciliation {
     }
 }
 
-fn explanation<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Payout> {
+fn matching_payout<'a>(records: &'a [Payout], spend: &WalletSpend) -> Option<&'a Payout> {
     records.iter().find(|payout| {
         let total: u64 = payout.payees.iter().map(|payee| payee.transfer_atomic).sum();
         let anchor = payout.inputs.first();

@@ -28,7 +28,7 @@ pub struct Statements {
 pub struct UncertainTransfer {
     pub tx_hash: Vec<u8>,
     /// The transfer as it appears in the wallet's history.
-    pub shown: SpentTo,
+    pub entry: SpentTo,
     /// The address that is charged unless the operator names another, or `None` if one must be
     /// named.
     pub guess: Option<String>,
@@ -39,19 +39,22 @@ pub struct UncertainTransfer {
 struct Transfer<'a> {
     /// The position of its transaction among the spends.
     position: usize,
-    shown: &'a SpentTo,
+    entry: &'a SpentTo,
     attribution: Attribution,
     named: Option<String>,
 }
 
 impl<'a> Transfer<'a> {
     fn appearance(&self) -> (&'a str, Option<&'a str>) {
-        (&self.shown.address, self.shown.data.as_deref())
+        (&self.entry.address, self.entry.data.as_deref())
     }
 }
 
 /// Returns the payout that has this transaction as a variant.
-pub(super) fn owner(view: &LedgerView<'_>, hash: &[u8; 32]) -> Result<Option<Payout>, StateError> {
+pub(super) fn owning_payout(
+    view: &LedgerView<'_>,
+    hash: &[u8; 32],
+) -> Result<Option<Payout>, StateError> {
     view.payout_id_of(hash)?.map_or(Ok(None), |id| view.stored_payout(id))
 }
 
@@ -79,23 +82,23 @@ impl Reconciliation {
                 continue;
             }
             let mut own = Vec::new();
-            let shown = history.get(&spend.tx_hash).into_iter().flatten();
-            for shown in shown.filter(|it| it.amount_atomic > 0) {
+            let entry = history.get(&spend.tx_hash).into_iter().flatten();
+            for entry in entry.filter(|it| it.amount_atomic > 0) {
                 own.push(Transfer {
                     position,
-                    shown,
-                    attribution: coin.payee_of(view, shown)?,
+                    entry,
+                    attribution: coin.payee_of(view, entry)?,
                     named: None,
                 });
             }
             let stated = match own.is_empty() {
-                true => state_all(spend, statements),
+                true => apply_stated_payees(spend, statements),
                 false => name_transfers(&spend.tx_hash, &mut own, coin, statements),
             };
             self.payee_problems.extend(stated.err());
             transfers.append(&mut own);
         }
-        withdraw_doubtful_guesses(&mut transfers);
+        withdraw_ambiguous_guesses(&mut transfers);
         transfers.into_iter().for_each(|it| self.assign(it));
         Ok(())
     }
@@ -124,7 +127,7 @@ impl Reconciliation {
 
     fn assign(&mut self, transfer: Transfer<'_>) {
         let spend = &mut self.spends[transfer.position];
-        let SpentTo { address, amount_atomic, .. } = transfer.shown;
+        let SpentTo { address, amount_atomic, .. } = transfer.entry;
         let (guess, candidates) = match (transfer.named, transfer.attribution) {
             (Some(payee), _) | (None, Attribution::Certain(payee)) => {
                 return add_payee(&mut spend.payees, payee, *amount_atomic);
@@ -142,7 +145,7 @@ impl Reconciliation {
         }
         self.uncertain.push(UncertainTransfer {
             tx_hash: spend.tx_hash.clone(),
-            shown: transfer.shown.clone(),
+            entry: transfer.entry.clone(),
             guess,
             candidates,
         });
@@ -165,7 +168,7 @@ fn is_hash(text: &str, tx_hash: &[u8]) -> bool {
 }
 
 /// Applies the statements to a transaction for which the wallet knows only the total.
-fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
+fn apply_stated_payees(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
     let mut payees = Vec::new();
     let mut total = 0_u128;
     for paid in statements.paid_by(&spend.tx_hash) {
@@ -209,8 +212,8 @@ fn name_transfers(
         let (address, amount_atomic) = (&paid.address, paid.amount_atomic);
         let matching = transfers.iter_mut().find(|it| {
             it.named.is_none()
-                && it.shown.amount_atomic == amount_atomic
-                && coin.may_have_paid(it.shown, address)
+                && it.entry.amount_atomic == amount_atomic
+                && coin.may_have_paid(it.entry, address)
         });
         let Some(transfer) = matching else {
             return Err(format!(
@@ -227,20 +230,20 @@ fn name_transfers(
 ///
 /// A payout pays each address once, so identical entries within one transaction imply a second
 /// address. So does a statement that contradicts a guess.
-fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
-    let (mut seen, mut doubtful) = (BTreeSet::new(), BTreeSet::new());
+fn withdraw_ambiguous_guesses(transfers: &mut [Transfer<'_>]) {
+    let (mut seen, mut ambiguous) = (BTreeSet::new(), BTreeSet::new());
     for transfer in transfers.iter() {
         let Attribution::Guessed(guess) = &transfer.attribution else {
             continue;
         };
         let is_repeated = !seen.insert((transfer.position, transfer.appearance()));
         if is_repeated || transfer.named.as_ref().is_some_and(|it| it != guess) {
-            doubtful.insert(transfer.appearance());
+            ambiguous.insert(transfer.appearance());
         }
     }
     for transfer in transfers {
         if let Attribution::Guessed(guess) = &transfer.attribution
-            && doubtful.contains(&transfer.appearance())
+            && ambiguous.contains(&transfer.appearance())
         {
             transfer.attribution = Attribution::Unknown(vec![guess.clone()]);
         }
@@ -260,7 +263,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unknown_payees_are_stated_in_full_or_written_off_but_not_both() {
+    fn unknown_payees_must_be_fully_stated_or_written_off() {
         let state = |amounts: &[u64], write_off: &[String]| {
             let mut spend = ExecutedSpend {
                 tx_hash: vec![0xab],
@@ -275,7 +278,7 @@ mod tests {
                 paid: amounts.iter().map(transfer).collect(),
                 write_off: write_off.to_vec(),
             };
-            state_all(&mut spend, &statements).ok()?;
+            apply_stated_payees(&mut spend, &statements).ok()?;
             Some((spend.payees.len(), spend.is_written_off))
         };
         assert_eq!(state(&[4, 6], &[]), Some((2, false)));

@@ -3,11 +3,11 @@
 use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
 
 use crate::chain::{Chain, Tip};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// An inclusive range of topoheights.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Stretch {
+pub(super) struct BlockRange {
     pub(super) first: u64,
     pub(super) last: u64,
     /// Number of preceding blocks that no daemon can provide. Always 0 for the very first range.
@@ -15,7 +15,7 @@ pub(super) struct Stretch {
     is_first: bool,
 }
 
-impl Stretch {
+impl BlockRange {
     pub(super) fn new(first: u64, blocks: u64, is_first: bool) -> Self {
         Self {
             first,
@@ -26,7 +26,7 @@ impl Stretch {
     }
 
     /// Returns the range starting at `first` that replaces this unreadable one.
-    pub(super) fn from(self, first: u64, blocks: u64) -> Self {
+    pub(super) fn skip_to(self, first: u64, blocks: u64) -> Self {
         let skipped = first.saturating_sub(self.first);
         Self {
             unreadable: if self.is_first { 0 } else { skipped },
@@ -40,27 +40,27 @@ impl Stretch {
 }
 
 /// The reason a range could not be read.
-pub(super) enum Unreadable {
+pub(super) enum RangeError {
     /// The daemon has pruned everything below this topoheight, and no other daemon responded.
     Pruned(u64),
     /// A failure that may be transient.
-    Failed(Obstacle),
+    Failed(WaitReason),
 }
 
 /// Reads all blocks of a range. `tip` must have been read from the daemon beforehand.
 pub(super) async fn read(
     daemon: &dyn Daemon,
-    stretch: Stretch,
+    range: BlockRange,
     tip: &Tip,
-) -> Result<Vec<ChainBlock>, Unreadable> {
+) -> Result<Vec<ChainBlock>, RangeError> {
     let pruned = tip.pruned_topoheight;
-    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+    match daemon.ordered_blocks(range.first, range.last).await {
         Ok(blocks) => Ok(blocks),
         // A daemon rejects requests for pruned blocks. Its tip gives the first block that it still
         // has.
         Err(error) if error.is_rejection => {
-            Err(match pruned.filter(|pruned| *pruned > stretch.first) {
-                Some(pruned) => Unreadable::Pruned(pruned),
+            Err(match pruned.filter(|pruned| *pruned > range.first) {
+                Some(pruned) => RangeError::Pruned(pruned),
                 None => failed(error),
             })
         }
@@ -69,8 +69,11 @@ pub(super) async fn read(
 }
 
 /// Reads a range from another daemon. Returns `None` if the request fails.
-pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec<ChainBlock>> {
-    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+pub(super) async fn read_for_cross_check(
+    daemon: &dyn Daemon,
+    range: BlockRange,
+) -> Option<Vec<ChainBlock>> {
+    match daemon.ordered_blocks(range.first, range.last).await {
         Ok(blocks) => Some(blocks),
         Err(error) => {
             let daemon = daemon.name();
@@ -81,15 +84,15 @@ pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec
 }
 
 /// Describes the first difference between two daemons' versions of a range.
-pub(super) fn difference(
+pub(super) fn first_difference(
     ours: &[ChainBlock],
     others: &[ChainBlock],
     chain: &Chain,
 ) -> Option<String> {
     let (currency, position) = (chain.currency, chain.coin.position_name());
-    let facts = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
+    let key = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
     let mut pairs = ours.iter().zip(others);
-    let (one, other) = pairs.find(|(one, other)| facts(one) != facts(other))?;
+    let (one, other) = pairs.find(|(one, other)| key(one) != key(other))?;
     Some(match (one.ordered, other.ordered) {
         (Some(ordered), _) if one.hash != other.hash => format!(
             "the block at {position} {} is {}, not {}",
@@ -109,6 +112,6 @@ pub(super) fn difference(
     })
 }
 
-fn failed(error: DaemonError) -> Unreadable {
-    Unreadable::Failed(Obstacle::daemon("ordered blocks")(error))
+fn failed(error: DaemonError) -> RangeError {
+    RangeError::Failed(WaitReason::daemon("ordered blocks")(error))
 }

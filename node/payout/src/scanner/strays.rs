@@ -11,16 +11,16 @@ use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::Tip;
 use crate::context::Proposal;
-use crate::obstacle::Obstacle;
 use crate::status::ScanStep;
+use crate::wait_reason::WaitReason;
 
 /// Number of recent blocks searched for orphans to recheck.
-const ORPHANED_AMONG: usize = 200;
+const ORPHAN_SEARCH_DEPTH: usize = 200;
 /// Maximum number of orphans rechecked after one sample.
 const ORPHANED_MAX: usize = 20;
 
 /// A stable block that pays the pool.
-pub(super) struct Paid {
+pub(super) struct PoolBlock {
     hash: [u8; 32],
     height: u64,
     topoheight: u64,
@@ -29,53 +29,56 @@ pub(super) struct Paid {
 }
 
 impl Scanner {
-    pub(super) fn paid_to_the_pool(&self, blocks: &[ChainBlock]) -> Vec<Paid> {
+    pub(super) fn pool_blocks(&self, blocks: &[ChainBlock]) -> Vec<PoolBlock> {
         let pool = self.ctx.chain.pool();
         let ours = blocks.iter().filter(|block| block.miner == pool);
-        ours.filter_map(Paid::of).collect()
+        ours.filter_map(PoolBlock::from_block).collect()
     }
 
     /// Checks once per sample whether the chain has paid any orphaned block.
-    pub(super) async fn look_at_orphaned(
+    pub(super) async fn recheck_orphaned(
         &mut self,
         tip: &Tip,
         fees: Option<NetworkFees>,
-    ) -> Result<Option<ScanStep>, Obstacle> {
+    ) -> Result<Option<ScanStep>, WaitReason> {
         let scanned = fees.map(|fees| fees.last_topoheight);
-        if scanned.is_none() || self.looked_at == scanned {
+        if scanned.is_none() || self.orphans_checked_at == scanned {
             return Ok(None);
         }
-        let orphaned = self.ctx.read(orphaned)?;
+        let hashes = self.ctx.read(orphaned_hashes)?;
         let pool = self.ctx.chain.pool();
-        for hash in orphaned {
+        for hash in hashes {
             let seen = self.ctx.chain.block(hash).await?;
             let seen = seen.filter(|block| block.miner == pool);
-            let Some(paid) = seen.as_ref().and_then(Paid::of) else {
+            let Some(paid) = seen.as_ref().and_then(PoolBlock::from_block) else {
                 continue;
             };
             let is_stable =
                 paid.height <= tip.stable_height && paid.topoheight <= tip.stable_topoheight;
-            if is_stable && let Some(step) = self.take_up(&paid).await? {
+            if is_stable && let Some(step) = self.handle_pool_block(&paid).await? {
                 return Ok(Some(step));
             }
         }
-        self.looked_at = scanned;
+        self.orphans_checked_at = scanned;
         Ok(None)
     }
 
     /// Reopens or reports a stable block that pays the pool. Returns `None` if no action is needed.
-    pub(super) async fn take_up(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
-        let known = self.ctx.read(|view| known(view, paid.hash))?;
-        match known {
+    pub(super) async fn handle_pool_block(
+        &self,
+        paid: &PoolBlock,
+    ) -> Result<Option<ScanStep>, WaitReason> {
+        let status = self.ctx.read(|view| ledger_status(view, paid.hash))?;
+        match status {
             _ if paid.amount_atomic == 0 => Ok(None),
-            Known::InTheBooks | Known::Reported => Ok(None),
-            Known::Unknown if self.predates_pool(paid)? => Ok(None),
-            Known::Unknown => self.report(paid).await,
-            Known::Orphaned => match self.reopen(paid).await {
-                Err(Obstacle::Rejected { rejection: Rejection::BlockWeightsGone(_), .. }) => {
+            LedgerStatus::Recorded | LedgerStatus::Reported => Ok(None),
+            LedgerStatus::Unknown if self.predates_pool(paid)? => Ok(None),
+            LedgerStatus::Unknown => self.report(paid).await,
+            LedgerStatus::Orphaned => match self.reopen(paid).await {
+                Err(WaitReason::Rejected { rejection: Rejection::BlockWeightsGone(_), .. }) => {
                     self.report(paid).await
                 }
-                answer => answer,
+                result => result,
             },
         }
     }
@@ -83,7 +86,7 @@ impl Scanner {
     /// Returns whether a block was mined before the pool was created, and so belongs to the
     /// wallet's previous user, typically another pool. A creation time in the future comes from a
     /// wrong clock and is ignored, so that it cannot hide blocks.
-    fn predates_pool(&self, paid: &Paid) -> Result<bool, Obstacle> {
+    fn predates_pool(&self, paid: &PoolBlock) -> Result<bool, WaitReason> {
         let created_at_ms = self.ctx.read(|view| view.created_at_ms())?;
         let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= self.ctx.now_ms());
         Ok(created_at_ms.is_some_and(|at_ms| paid.mined_at_ms < at_ms))
@@ -91,7 +94,7 @@ impl Scanner {
 
     /// Reopens an orphaned block. The block settler then decides whether to settle it, after
     /// querying every daemon.
-    async fn reopen(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
+    async fn reopen(&self, paid: &PoolBlock) -> Result<Option<ScanStep>, WaitReason> {
         let (hash, topoheight) = (hex::encode(paid.hash), paid.topoheight);
         let position = self.ctx.chain.coin.position_name();
         let body = Body::ReopenBlock(ReopenBlock {
@@ -110,7 +113,7 @@ impl Scanner {
     }
 
     /// Reports a block that the ledger cannot distribute.
-    async fn report(&self, paid: &Paid) -> Result<Option<ScanStep>, Obstacle> {
+    async fn report(&self, paid: &PoolBlock) -> Result<Option<ScanStep>, WaitReason> {
         let hash = hex::encode(paid.hash);
         let body = Body::ReportBlock(ReportBlock {
             hash: paid.hash.to_vec(),
@@ -121,7 +124,7 @@ impl Scanner {
         let (before, after) = (PayoutPoint::BeforeReport, PayoutPoint::AfterReport);
         let proposed = self.propose(Proposal { step: "report_block", before, after, body });
         match proposed.await {
-            Err(Obstacle::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {
+            Err(WaitReason::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {
                 // Sampling must continue, and the alarm is already active.
                 tracing::error!(
                     block = hash,
@@ -129,7 +132,7 @@ impl Scanner {
                 );
                 return Ok(None);
             }
-            answer => answer?,
+            result => result?,
         }
         let amount_atomic = paid.amount_atomic;
         tracing::error!(
@@ -142,7 +145,7 @@ impl Scanner {
         Ok(Some(ScanStep::Reported { hash, amount_atomic, currency: self.ctx.chain.currency }))
     }
 
-    pub(super) fn show_strays(&self, unacknowledged: u64) {
+    pub(super) fn update_stray_alarm(&self, unacknowledged: u64) {
         if unacknowledged == 0 {
             self.alarms.clear(AlarmKind::StrayBlocks);
             return;
@@ -156,9 +159,9 @@ impl Scanner {
     }
 }
 
-impl Paid {
+impl PoolBlock {
     /// Returns `None` if the block is not ordered or its total payment overflows.
-    fn of(block: &ChainBlock) -> Option<Self> {
+    fn from_block(block: &ChainBlock) -> Option<Self> {
         let ordered = block.ordered?;
         let amount = ordered.miner_reward_atomic.checked_add(ordered.total_fees_atomic);
         Some(Self {
@@ -172,28 +175,28 @@ impl Paid {
 }
 
 /// The ledger's knowledge of a block.
-enum Known {
+enum LedgerStatus {
     Unknown,
-    InTheBooks,
+    Recorded,
     Orphaned,
     Reported,
 }
 
-fn known(view: &LedgerView<'_>, hash: [u8; 32]) -> Result<Known, StateError> {
+fn ledger_status(view: &LedgerView<'_>, hash: [u8; 32]) -> Result<LedgerStatus, StateError> {
     if view.stray_block(&hash)?.is_some() {
-        return Ok(Known::Reported);
+        return Ok(LedgerStatus::Reported);
     }
     Ok(match view.block(&hash)?.map(|block| block.status) {
-        None => Known::Unknown,
-        Some(BlockStatus::Orphaned { .. }) => Known::Orphaned,
-        Some(_) => Known::InTheBooks,
+        None => LedgerStatus::Unknown,
+        Some(BlockStatus::Orphaned { .. }) => LedgerStatus::Orphaned,
+        Some(_) => LedgerStatus::Recorded,
     })
 }
 
 /// Returns the newest orphaned blocks that have not been reported as stray.
-fn orphaned(view: &LedgerView<'_>) -> Result<Vec<[u8; 32]>, StateError> {
+fn orphaned_hashes(view: &LedgerView<'_>) -> Result<Vec<[u8; 32]>, StateError> {
     let mut hashes = Vec::new();
-    for block in view.blocks(None, ORPHANED_AMONG)? {
+    for block in view.blocks(None, ORPHAN_SEARCH_DEPTH)? {
         let is_orphaned = matches!(block.status, BlockStatus::Orphaned { .. });
         if is_orphaned && hashes.len() < ORPHANED_MAX && view.stray_block(&block.hash)?.is_none() {
             hashes.push(block.hash);

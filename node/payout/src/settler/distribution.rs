@@ -9,12 +9,12 @@ use raftpool_ledger::view::Block;
 use super::BlockSettler;
 use crate::PayoutPoint;
 use crate::context::Proposal;
-use crate::obstacle::Obstacle;
 use crate::status::BlockStep;
+use crate::wait_reason::WaitReason;
 
 impl BlockSettler {
     /// Proposes the next step for the oldest undistributed block. Returns `None` if there is none.
-    pub(super) async fn distribute(&mut self) -> Result<Option<BlockStep>, Obstacle> {
+    pub(super) async fn distribute(&mut self) -> Result<Option<BlockStep>, WaitReason> {
         let waiting = self.ctx.read(|view| view.blocks_undistributed())?;
         let Some(Block { hash, .. }) = waiting.first() else {
             return Ok(None);

@@ -6,10 +6,10 @@
 
 use raftpool_ledger::view::BlockStatus;
 
-use super::look::alarm_of;
-use crate::chain::blocks::{BlockFate, Rules};
+use super::findings::alarm_for;
+use crate::chain::blocks::{BlockObservation, BlockRules};
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The chain's payment for a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,33 +21,33 @@ pub struct Payment {
     pub topoheight: u64,
 }
 
-pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, Obstacle> {
-    let unknown = |problem: &str| Obstacle::PaymentUnknown(problem.to_owned());
+pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, WaitReason> {
+    let unknown = |problem: &str| WaitReason::PaymentUnknown(problem.to_owned());
     let block = ctx.read(|view| view.block(&hash))?;
     let block = block.ok_or_else(|| unknown("the block is not in the ledger"))?;
     if block.status != BlockStatus::Maturing {
         return Err(unknown("the block is already settled or orphaned"));
     }
-    let before = ctx.chain.believed_tip().await?;
+    let before = ctx.chain.trusted_tip().await?;
     let seen = ctx.chain.block(hash).await?;
-    let after = ctx.chain.believed_tip().await?;
-    let rules = Rules::between(ctx, &before, &after)?;
-    let fate = match rules.fate_of(&block, seen.as_ref()) {
-        fate @ BlockFate::Settle { .. } => {
-            ctx.chain.opinions_on_settling(&block, fate, &rules).await
+    let after = ctx.chain.trusted_tip().await?;
+    let rules = BlockRules::between(ctx, &before, &after)?;
+    let outcome = match rules.evaluate(&block, seen.as_ref()) {
+        outcome @ BlockObservation::Settle { .. } => {
+            ctx.chain.cross_check_settlement(&block, outcome, &rules).await
         }
-        fate => fate,
+        outcome => outcome,
     };
-    match fate {
-        BlockFate::Settle { amount_atomic, fees_atomic, topoheight }
-        | BlockFate::ImplausibleFees { amount_atomic, fees_atomic, topoheight } => {
+    match outcome {
+        BlockObservation::Settle { amount_atomic, fees_atomic, topoheight }
+        | BlockObservation::ImplausibleFees { amount_atomic, fees_atomic, topoheight } => {
             Ok(Payment { amount_atomic, fees_atomic, topoheight })
         }
-        BlockFate::Wait => Err(unknown("the block is not final on the chain yet")),
-        BlockFate::Orphan { reason } => Err(unknown(&format!("the block is {reason}"))),
-        fate => {
-            let told = alarm_of(&block, &fate, ctx.chain.currency).map(|(_, detail)| detail);
-            Err(unknown(&told.unwrap_or_default()))
+        BlockObservation::Wait => Err(unknown("the block is not final on the chain yet")),
+        BlockObservation::Orphan { reason } => Err(unknown(&format!("the block is {reason}"))),
+        outcome => {
+            let message = alarm_for(&block, &outcome, ctx.chain.currency).map(|(_, detail)| detail);
+            Err(unknown(&message.unwrap_or_default()))
         }
     }
 }

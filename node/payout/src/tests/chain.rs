@@ -10,7 +10,7 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
 use raftpool_ledger::view::Payout;
 
-use super::isolation::{Fault, strike};
+use super::isolation::{Fault, inject_fault};
 
 pub(super) const STABILITY: u64 = 20;
 pub(super) const PARAMS: CoinParams = CoinParams {
@@ -37,7 +37,7 @@ pub(super) struct Tx {
 }
 
 #[derive(Default)]
-pub(super) struct State {
+pub(super) struct FakeChainState {
     pub(super) height: u64,
     serial: u64,
     /// Unlocked outputs received from blocks.
@@ -63,7 +63,7 @@ pub(super) struct State {
     pub(super) surcharge: u64,
 }
 
-impl State {
+impl FakeChainState {
     pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
         self.serial += 1;
         self.received.push((id(self.serial), amount));
@@ -92,8 +92,8 @@ impl State {
     /// Returns the unspent outputs visible to a wallet with this restore height, with their amounts
     /// and heights.
     fn outputs_since(&self, restore_height: u64) -> Vec<(Input, u64, u64)> {
-        let placed = |(input, amount)| Some((input, amount, self.height_of(&input)?));
-        let all = self.outputs(0).into_iter().filter_map(placed);
+        let with_height = |(input, amount)| Some((input, amount, self.height_of(&input)?));
+        let all = self.outputs(0).into_iter().filter_map(with_height);
         all.filter(|(_, _, at)| *at >= restore_height).collect()
     }
 
@@ -138,17 +138,18 @@ impl State {
         self.built.last().cloned()
     }
 
-    pub(super) fn submit(&mut self, hash: [u8; 32]) -> Answer {
+    pub(super) fn submit(&mut self, hash: [u8; 32]) -> SubmitStatus {
         let tx = self.built.iter().find(|tx| tx.hash == hash).unwrap().clone();
         let known = self.mempool.iter().chain(self.executed.iter().map(|(tx, _)| tx));
-        let mut rivals = known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
-        match rivals.next().map(|rival| rival.hash) {
-            Some(rival) if rival == hash => Answer::Taken,
-            Some(_) => Answer::SlotContested,
-            None if self.rejected.contains(&hash) => Answer::Refused,
+        let mut conflicts =
+            known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
+        match conflicts.next().map(|conflict| conflict.hash) {
+            Some(conflict) if conflict == hash => SubmitStatus::Accepted,
+            Some(_) => SubmitStatus::SlotContested,
+            None if self.rejected.contains(&hash) => SubmitStatus::Rejected,
             None => {
                 self.mempool.push(tx);
-                Answer::Taken
+                SubmitStatus::Accepted
             }
         }
     }
@@ -171,18 +172,18 @@ fn fee_of(inputs: &[Input]) -> u64 {
 
 /// The chain, and the restore height of the wallet.
 #[derive(Clone, Default)]
-pub(super) struct Fake(pub(super) Arc<Mutex<State>>, pub(super) u64);
+pub(super) struct FakeChain(pub(super) Arc<Mutex<FakeChainState>>, pub(super) u64);
 
-impl Fake {
+impl FakeChain {
     fn with<'a, T: Send + 'a, E: Send + 'a>(
         &self,
-        call: impl FnOnce(&mut State) -> T,
+        call: impl FnOnce(&mut FakeChainState) -> T,
     ) -> BoxFuture<'a, Result<T, E>> {
         Box::pin(std::future::ready(Ok(call(&mut self.0.lock()))))
     }
 }
 
-impl Daemon for Fake {
+impl Daemon for FakeChain {
     fn name(&self) -> String {
         "daemon".into()
     }
@@ -224,7 +225,7 @@ impl Daemon for Fake {
     }
 }
 
-impl OutputSource for Fake {
+impl OutputSource for FakeChain {
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
         self.with(|state| {
             state.anchor_queries += 1;
@@ -233,7 +234,7 @@ impl OutputSource for Fake {
     }
 }
 
-impl PayoutChain for Fake {
+impl PayoutChain for FakeChain {
     fn params(&self) -> CoinParams {
         PARAMS
     }
@@ -258,11 +259,11 @@ impl PayoutChain for Fake {
         Arc::new(self.clone())
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         vec![self.daemons()]
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
         Vec::new()
     }
 
@@ -274,7 +275,10 @@ impl PayoutChain for Fake {
         })
     }
 
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         self.with(|state| (state.submit(tx.try_into().unwrap()), "response".into()))
     }
 
@@ -293,13 +297,13 @@ impl PayoutChain for Fake {
         Ok(())
     }
 
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
         let shared = payees.iter().take_while(|it| !it.0.starts_with("alone"));
         shared.count().max(1)
     }
 }
 
-impl Wallet for Fake {
+impl Wallet for FakeChain {
     fn name(&self) -> String {
         format!("wallet from height {}", self.1)
     }
@@ -324,7 +328,7 @@ impl Wallet for Fake {
         self.with(|state| state.outputs_since(self.1).iter().map(|it| it.1).sum::<u64>())
     }
 
-    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+    fn has_history_entry(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         self.with(|state| match entry.kind {
             EntryKind::Spend => (state.executed.iter())
                 .any(|(tx, _)| tx.hash == entry.hash && state.is_seen_spending(tx, self.1)),
@@ -365,7 +369,7 @@ impl Wallet for Fake {
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         let payees = transfers.iter().map(|it| it.0.clone()).collect();
-        Box::pin(async move { strike(self, true, payees).await.map(|()| fee_of(inputs)) })
+        Box::pin(async move { inject_fault(self, true, payees).await.map(|()| fee_of(inputs)) })
     }
 
     fn build<'a>(
@@ -394,7 +398,7 @@ impl Wallet for Fake {
         });
         let payees = payout.payees.iter().map(|it| it.address.clone()).collect();
         Box::pin(async move {
-            strike(self, false, payees).await?;
+            inject_fault(self, false, payees).await?;
             signed.ok_or_else(|| WalletError::other("not enough money"))
         })
     }

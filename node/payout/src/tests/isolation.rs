@@ -7,29 +7,29 @@ use raftpool_coin::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::view::PayoutStatus;
 use tokio::time::sleep;
 
-use super::chain::{Fake, STABILITY};
-use super::world::{REWARD, World};
+use super::chain::{FakeChain, STABILITY};
+use super::fixture::{PayoutFixture, REWARD};
 use crate::AlarmKind;
 
 /// A wallet failure caused by a payee.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fault {
-    strikes_estimate: bool,
+    fails_estimate: bool,
     kind: WalletErrorKind,
     delay: Duration,
     /// Fails only in a transaction that has other payees.
-    needs_company: bool,
+    only_in_batch: bool,
 }
 
 /// Simulates the wallet failure of the first of these payees that has a fault.
-pub(super) async fn strike(
-    fake: &Fake,
+pub(super) async fn inject_fault(
+    fake: &FakeChain,
     is_estimate: bool,
     payees: Vec<String>,
 ) -> Result<(), WalletError> {
-    let strikes =
-        |it: &Fault| it.strikes_estimate == is_estimate && (!it.needs_company || payees.len() > 1);
-    let fault_of = |payee: &String| fake.0.lock().faults.get(payee).copied().filter(strikes);
+    let applies =
+        |it: &Fault| it.fails_estimate == is_estimate && (!it.only_in_batch || payees.len() > 1);
+    let fault_of = |payee: &String| fake.0.lock().faults.get(payee).copied().filter(applies);
     let Some(fault) = payees.iter().find_map(fault_of) else {
         return Ok(());
     };
@@ -52,39 +52,39 @@ fn draw_fault(random: &mut u64) -> Fault {
         (WalletErrorKind::TooSlow, 15),
     ][draw(random, 4) as usize];
     Fault {
-        strikes_estimate: draw(random, 2) == 0,
+        fails_estimate: draw(random, 2) == 0,
         kind,
         delay: Duration::from_secs(seconds),
-        needs_company: draw(random, 5) == 0,
+        only_in_batch: draw(random, 5) == 0,
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
+async fn healthy_payees_are_paid_once_despite_faulty_ones() {
     #[allow(clippy::disallowed_methods)]
     let first: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(1, |text| text.parse().unwrap());
     for seed in first..first + 40 {
         let random = &mut { seed };
         let count = 2 + draw(random, 9);
-        let (innocent, percent) = (1 + draw(random, count), draw(random, 100));
+        let (healthy, percent) = (1 + draw(random, count), draw(random, 100));
         let mut faults = BTreeMap::new();
-        for number in (1..=count).filter(|number| *number != innocent) {
+        for number in (1..=count).filter(|number| *number != healthy) {
             if draw(random, 100) < percent {
                 faults.insert(format!("miner{number}"), draw_fault(random));
             }
         }
-        let world = World::owing(count);
-        world.chain().faults = faults.clone();
-        let mut leader = world.leader(None);
-        world.run(&mut leader, 15 * STABILITY).await;
+        let fixture = PayoutFixture::with_miners(count);
+        fixture.chain().faults = faults.clone();
+        let mut leader = fixture.leader(None);
+        fixture.run(&mut leader, 15 * STABILITY).await;
 
         let case = format!("seed {seed}: {faults:?}, {:?}", leader.alarm_details());
-        faults.retain(|_, fault| !fault.needs_company);
-        assert_eq!(world.open(), [], "{case}");
-        assert!(world.view(|view| view.verify()).is_empty(), "{case}");
+        faults.retain(|_, fault| !fault.only_in_batch);
+        assert_eq!(fixture.open_payouts(), [], "{case}");
+        assert!(fixture.view(|view| view.verify()).is_empty(), "{case}");
         let alarms = leader.alarm_details().concat();
-        for miner in world.view(|view| view.miners(None, usize::MAX)) {
-            let chain = world.chain();
+        for miner in fixture.view(|view| view.miners(None, usize::MAX)) {
+            let chain = fixture.chain();
             let transfers = chain.executed.iter().flat_map(|(tx, _)| &tx.transfers);
             let received = transfers.filter(|it| it.0 == miner.address);
             let received = Vec::from_iter(received.map(|it| it.1));
@@ -102,22 +102,22 @@ async fn whichever_payees_make_the_wallet_fail_all_others_are_paid_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_wallet_that_fails_for_everybody_keeps_its_payouts_and_blames_no_payee() {
-    let world = World::owing(5);
+async fn broken_wallet_keeps_payouts_open_and_quarantines_no_payee() {
+    let fixture = PayoutFixture::with_miners(5);
     let fault = Fault {
-        strikes_estimate: false,
+        fails_estimate: false,
         kind: WalletErrorKind::Payee,
         delay: Duration::ZERO,
-        needs_company: false,
+        only_in_batch: false,
     };
     let faults = (1..=5).map(|number| (format!("miner{number}"), fault));
-    world.chain().faults = faults.collect();
-    let mut leader = world.leader(None);
-    world.run(&mut leader, STABILITY).await;
+    fixture.chain().faults = faults.collect();
+    let mut leader = fixture.leader(None);
+    fixture.run(&mut leader, STABILITY).await;
     assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
-    let payouts = world.view(|view| view.payouts(None, usize::MAX));
+    let payouts = fixture.view(|view| view.payouts(None, usize::MAX));
     assert!(payouts.iter().all(|it| it.status == PayoutStatus::Reserved));
-    world.chain().faults.clear();
-    world.run(&mut leader, 2 * STABILITY).await;
-    world.check_paid_once();
+    fixture.chain().faults.clear();
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
 }

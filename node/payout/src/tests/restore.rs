@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use raftpool_coin::payout::PayoutCoin;
 
-use super::chain::{Fake, STABILITY, Tx};
+use super::chain::{FakeChain, STABILITY, Tx};
 use crate as service;
 use property::{Income, Network, Transaction};
 
 #[derive(Default)]
 struct Outputs {
-    chain: Fake,
+    chain: FakeChain,
     restore_height: Cell<u64>,
     received_atomic: Cell<u64>,
 }
@@ -38,7 +38,7 @@ impl Network for Outputs {
     }
 
     fn coin(&self) -> PayoutCoin {
-        let wallet = Fake(self.chain.0.clone(), self.restore_height.get());
+        let wallet = FakeChain(self.chain.0.clone(), self.restore_height.get());
         PayoutCoin {
             chain: Arc::new(self.chain.clone()),
             wallet: Some(Arc::new(wallet)),
@@ -78,12 +78,12 @@ impl Network for Outputs {
     }
 
     fn transactions(&self) -> Vec<Transaction> {
-        let shown = |(tx, _): &(Tx, u64)| Transaction {
+        let convert = |(tx, _): &(Tx, u64)| Transaction {
             hash: tx.hash,
             fee_atomic: tx.fee,
             transfers: tx.transfers.clone(),
         };
-        self.chain.0.lock().executed.iter().map(shown).collect()
+        self.chain.0.lock().executed.iter().map(convert).collect()
     }
 
     fn balance_atomic(&self) -> u64 {

@@ -9,30 +9,30 @@ use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::MemoryCluster;
 
 use super::chain::STABILITY;
-use super::world::{Leader, REWARD, World};
-use crate::testing::{ControlLoop, Scanner, alarms_of, queries, surplus_atomic};
+use super::fixture::{Leader, PayoutFixture, REWARD};
+use crate::testing::{ControlLoop, Scanner, new_alarms, queries, surplus_atomic};
 use crate::{AlarmKind, Reconciliation};
 
 /// Sets up a pool without blocks, whose wallet made an unrelated payment shortly before the pool
 /// was created.
-fn migrated() -> World {
-    let world = World::owing(0);
-    let funds = world.chain().receive(10 * REWARD);
-    spend(&world, funds);
-    world.chain().mine(3);
-    let height = world.chain().height;
-    world.chain().created_height = height;
-    world
+fn migrated() -> PayoutFixture {
+    let fixture = PayoutFixture::with_miners(0);
+    let funds = fixture.chain().receive(10 * REWARD);
+    spend(&fixture, funds);
+    fixture.chain().mine(3);
+    let height = fixture.chain().height;
+    fixture.chain().created_height = height;
+    fixture
 }
 
-fn spend(world: &World, input: [u8; 32]) {
-    let mut chain = world.chain();
+fn spend(fixture: &PayoutFixture, input: [u8; 32]) {
+    let mut chain = fixture.chain();
     let tx = chain.build(vec![input], vec![("someone".into(), 7)]);
     chain.submit(tx.unwrap().hash);
 }
 
-fn import(world: &World, miner: &str) {
-    world.done(Body::ImportBalances(ImportBalances {
+fn import(fixture: &PayoutFixture, miner: &str) {
+    fixture.apply(Body::ImportBalances(ImportBalances {
         balances: vec![OpeningBalance {
             miner: miner.into(),
             amount_atomic: REWARD,
@@ -43,21 +43,21 @@ fn import(world: &World, miner: &str) {
     }));
 }
 
-fn restore(world: &mut World, backup: MemoryState) {
-    world.ledger = Arc::new(MemoryCluster::with_state(backup));
-    world.done(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
+fn restore(fixture: &mut PayoutFixture, backup: MemoryState) {
+    fixture.ledger = Arc::new(MemoryCluster::with_state(backup));
+    fixture.apply(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
 }
 
 async fn scan(leader: &Leader) {
     let ctx = leader.driver.context();
-    let mut scanner = Scanner::new(ctx.clone(), Arc::new(alarms_of("scans", &ctx)));
+    let mut scanner = Scanner::new(ctx.clone(), Arc::new(new_alarms("scans", &ctx)));
     for _ in 0..20 {
         scanner.step().await;
     }
 }
 
-async fn reconciliation(world: &World) -> Reconciliation {
-    let leader = world.leader(None);
+async fn reconciliation(fixture: &PayoutFixture) -> Reconciliation {
+    let leader = fixture.leader(None);
     scan(&leader).await;
     queries(&leader.driver).reconciliation().await.unwrap()
 }
@@ -68,21 +68,21 @@ fn is_blocked_by_wallet(found: &Reconciliation) -> bool {
 }
 
 #[tokio::test]
-async fn a_lost_first_payout_is_found_however_late_and_the_wallets_past_is_not() {
+async fn reconciliation_finds_lost_first_payout_but_not_earlier_spends() {
     for (has_start, blocks) in [(false, 0), (false, 900), (true, 0), (true, 900)] {
-        let mut world = migrated();
-        let mut leader = world.leader(None);
+        let mut fixture = migrated();
+        let mut leader = fixture.leader(None);
         if has_start {
             scan(&leader).await;
         }
-        import(&world, "alice");
-        let backup = world.ledger.state();
-        world.run(&mut leader, 3 * STABILITY).await;
-        world.check_paid_once();
-        let lost = world.chain().executed[1].0.hash;
-        world.chain().mine(blocks);
-        restore(&mut world, backup);
-        let found = reconciliation(&world).await;
+        import(&fixture, "alice");
+        let backup = fixture.ledger.state();
+        fixture.run(&mut leader, 3 * STABILITY).await;
+        fixture.assert_paid_once();
+        let lost = fixture.chain().executed[1].0.hash;
+        fixture.chain().mine(blocks);
+        restore(&mut fixture, backup);
+        let found = reconciliation(&fixture).await;
         assert!(found.problems.is_empty(), "{found:?}");
         let spends = Vec::from_iter(found.spends.iter().map(|it| it.tx_hash.as_slice()));
         assert_eq!(spends, [lost], "{has_start}, {blocks}");
@@ -90,103 +90,103 @@ async fn a_lost_first_payout_is_found_however_late_and_the_wallets_past_is_not()
 }
 
 #[tokio::test]
-async fn a_spend_between_the_start_and_the_first_payout_stops_payouts() {
-    let world = migrated();
-    let mut leader = world.leader(None);
+async fn spend_between_start_and_first_payout_pauses_payouts() {
+    let fixture = migrated();
+    let mut leader = fixture.leader(None);
     scan(&leader).await;
-    let spare = world.chain().receive(REWARD);
-    spend(&world, spare);
-    world.chain().mine(2 * STABILITY);
-    import(&world, "alice");
-    world.run(&mut leader, 5).await;
+    let spare = fixture.chain().receive(REWARD);
+    spend(&fixture, spare);
+    fixture.chain().mine(2 * STABILITY);
+    import(&fixture, "alice");
+    fixture.run(&mut leader, 5).await;
     assert_eq!(leader.alarms(), [AlarmKind::UnexplainedNonce]);
-    assert_eq!(world.view(|view| view.next_payout_id()), 1);
-    world.pause(false);
-    world.run(&mut leader, 2 * STABILITY).await;
-    world.check_paid_once();
+    assert_eq!(fixture.view(|view| view.next_payout_id()), 1);
+    fixture.pause(false);
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
 }
 
 #[tokio::test]
-async fn a_late_wallet_blocks_the_reconciliation_of_a_ledger_without_payouts_or_blocks() {
-    let mut world = migrated();
-    let mut leader = world.leader(None);
+async fn late_restore_height_blocks_reconciling_ledger_without_history() {
+    let mut fixture = migrated();
+    let mut leader = fixture.leader(None);
     // Only the import's surplus check has run when the backup is created.
     surplus_atomic(&leader.driver.context()).await.unwrap();
-    import(&world, "alice");
-    let (backup, height) = (world.ledger.state(), world.chain().height);
-    world.run(&mut leader, 3 * STABILITY).await;
-    restore(&mut world, backup);
-    world.restore_heights = vec![height];
-    let found = reconciliation(&world).await;
+    import(&fixture, "alice");
+    let (backup, height) = (fixture.ledger.state(), fixture.chain().height);
+    fixture.run(&mut leader, 3 * STABILITY).await;
+    restore(&mut fixture, backup);
+    fixture.restore_heights = vec![height];
+    let found = reconciliation(&fixture).await;
     assert!(found.spends.is_empty() && is_blocked_by_wallet(&found));
-    world.restore_heights = vec![0];
-    let found = reconciliation(&world).await;
+    fixture.restore_heights = vec![0];
+    let found = reconciliation(&fixture).await;
     assert_eq!((found.spends.len(), found.problems), (1, vec![]));
 }
 
 #[tokio::test]
-async fn a_wallet_that_lacks_a_settled_block_is_not_used_and_a_peers_is() {
-    let mut world = World::owing(3);
-    world.chain().receive(REWARD / 2);
-    world.restore_heights = vec![50];
-    let mut leader = world.leader(None);
-    leader.work().await;
+async fn wallet_missing_settled_block_fails_over_to_peer() {
+    let mut fixture = PayoutFixture::with_miners(3);
+    fixture.chain().receive(REWARD / 2);
+    fixture.restore_heights = vec![50];
+    let mut leader = fixture.leader(None);
+    leader.run_until_idle().await;
     assert_eq!(leader.alarms(), [AlarmKind::WalletUnusable]);
     assert!(leader.alarm_details()[0].contains("lacks the pool's block"));
     let deposit = surplus_atomic(&leader.driver.context()).await;
     assert!(deposit.unwrap_err().contains("restore height"));
-    assert_eq!(world.open(), []);
+    assert_eq!(fixture.open_payouts(), []);
 
-    world.restore_heights = vec![50, 0];
-    let mut leader = world.leader(None);
+    fixture.restore_heights = vec![50, 0];
+    let mut leader = fixture.leader(None);
     let deposit = surplus_atomic(&leader.driver.context()).await;
     assert_eq!(deposit, Ok((REWARD / 2).into()));
-    world.run(&mut leader, 2 * STABILITY).await;
-    world.check_paid_once();
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
     assert_eq!(leader.alarms(), []);
 }
 
 #[tokio::test]
-async fn a_wallet_that_sees_only_the_change_of_a_confirmed_payout_is_not_trusted() {
-    let mut world = migrated();
-    import(&world, "alice");
-    let height = world.chain().height;
-    world.run(&mut world.leader(None), 3 * STABILITY).await;
+async fn wallet_seeing_only_change_of_payout_is_not_trusted() {
+    let mut fixture = migrated();
+    import(&fixture, "alice");
+    let height = fixture.chain().height;
+    fixture.run(&mut fixture.leader(None), 3 * STABILITY).await;
     // Simulate a pool that paid out before the funding was recorded.
-    let mut state = world.ledger.state();
+    let mut state = fixture.ledger.state();
     let is_record = |key: &&Vec<u8>| key[4] == 0x4c;
     let record = state.pairs().keys().find(is_record).unwrap().clone();
     state.commit([(record, None)].into());
-    restore(&mut world, state);
-    world.restore_heights = vec![height];
-    let found = reconciliation(&world).await;
+    restore(&mut fixture, state);
+    fixture.restore_heights = vec![height];
+    let found = reconciliation(&fixture).await;
     assert!(found.problems[0].contains("lacks the pool's payout transaction"));
-    world.restore_heights = vec![0];
-    let found = reconciliation(&world).await;
+    fixture.restore_heights = vec![0];
+    let found = reconciliation(&fixture).await;
     assert_eq!((found.spends, found.problems), (vec![], vec![]));
 }
 
 #[tokio::test]
-async fn the_funding_is_corrected_when_it_is_undone_or_a_peer_knows_an_older_one() {
-    let mut world = World::owing(0);
-    let funded_at = |world: &World| {
-        let funding = world.view(|view| view.wallet_history()).funding;
+async fn funding_is_corrected_after_reorg_or_older_peer_output() {
+    let mut fixture = PayoutFixture::with_miners(0);
+    let funded_at = |fixture: &PayoutFixture| {
+        let funding = fixture.view(|view| view.wallet_history()).funding;
         funding.map(|funding| funding.topoheight)
     };
-    let undone = world.chain().receive(REWARD);
-    scan(&world.leader(None)).await;
-    assert_eq!(funded_at(&world), Some(100));
-    world.chain().undo_receipt(undone);
-    let context = world.leader(None).driver.context();
+    let undone = fixture.chain().receive(REWARD);
+    scan(&fixture.leader(None)).await;
+    assert_eq!(funded_at(&fixture), Some(100));
+    fixture.chain().undo_receipt(undone);
+    let context = fixture.leader(None).driver.context();
     assert_eq!(surplus_atomic(&context).await, Ok(0));
 
     for _ in 0..2 {
-        world.chain().mine(10);
-        world.chain().receive(REWARD);
+        fixture.chain().mine(10);
+        fixture.chain().receive(REWARD);
     }
     for (restore_heights, expected) in [(vec![115], 120), (vec![115, 0], 110), (vec![115], 110)] {
-        world.restore_heights = restore_heights;
-        scan(&world.leader(None)).await;
-        assert_eq!(funded_at(&world), Some(expected));
+        fixture.restore_heights = restore_heights;
+        scan(&fixture.leader(None)).await;
+        assert_eq!(funded_at(&fixture), Some(expected));
     }
 }

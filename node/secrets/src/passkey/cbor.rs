@@ -16,29 +16,29 @@ pub(super) enum Item<'a> {
 
 /// Parses the first value and returns it with the remaining bytes.
 pub(super) fn read(mut bytes: &[u8]) -> Option<(Item<'_>, &[u8])> {
-    let item = next(&mut bytes, DEPTH_MAX)?;
+    let item = read_item(&mut bytes, DEPTH_MAX)?;
     Some((item, bytes))
 }
 
 impl<'a> Item<'a> {
     /// Returns the byte string stored under `key` in a map.
-    pub(super) fn bytes_at(&self, key: &Item<'_>) -> Option<&'a [u8]> {
-        match self.at(key)? {
+    pub(super) fn get_bytes(&self, key: &Item<'_>) -> Option<&'a [u8]> {
+        match self.get(key)? {
             Item::Bytes(bytes) => Some(bytes),
             _ => None,
         }
     }
 
     /// Returns the integer stored under `key` in a map.
-    pub(super) fn integer_at(&self, key: &Item<'_>) -> Option<i128> {
-        match self.at(key)? {
+    pub(super) fn get_integer(&self, key: &Item<'_>) -> Option<i128> {
+        match self.get(key)? {
             Item::Integer(number) => Some(*number),
             _ => None,
         }
     }
 
     /// Returns `None` if the key is missing or duplicated.
-    fn at(&self, key: &Item<'_>) -> Option<&Self> {
+    fn get(&self, key: &Item<'_>) -> Option<&Self> {
         let Item::Map(entries) = self else {
             return None;
         };
@@ -50,7 +50,7 @@ impl<'a> Item<'a> {
 
 /// Every value consumes at least one byte, so the work is bounded by the input size regardless of
 /// any claimed length.
-fn next<'a>(bytes: &mut &'a [u8], depth: usize) -> Option<Item<'a>> {
+fn read_item<'a>(bytes: &mut &'a [u8], depth: usize) -> Option<Item<'a>> {
     let depth = depth.checked_sub(1)?;
     let head = *bytes.split_off_first()?;
     let argument = match head & 0x1f {
@@ -68,14 +68,14 @@ fn next<'a>(bytes: &mut &'a [u8], depth: usize) -> Option<Item<'a>> {
         3 => Item::Text(bytes.split_off(..usize::try_from(argument).ok()?)?),
         4 => {
             for _ in 0..argument {
-                next(bytes, depth)?;
+                read_item(bytes, depth)?;
             }
             Item::Other
         }
         5 => {
             let mut entries = Vec::new();
             for _ in 0..argument {
-                entries.push((next(bytes, depth)?, next(bytes, depth)?));
+                entries.push((read_item(bytes, depth)?, read_item(bytes, depth)?));
             }
             Item::Map(entries)
         }

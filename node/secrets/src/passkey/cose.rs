@@ -38,9 +38,9 @@ impl<'a> PublicKey<'a> {
     /// lengths match one of [`ALGORITHMS`].
     pub(super) fn read(bytes: &'a [u8]) -> Option<(i32, Self)> {
         let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
-        let coordinate = |name| key.bytes_at(&name).filter(|bytes| bytes.len() == 32);
-        let algorithm = i32::try_from(key.integer_at(&ALGORITHM)?).ok()?;
-        match (algorithm, key.integer_at(&KEY_TYPE)?, key.integer_at(&CURVE)) {
+        let coordinate = |name| key.get_bytes(&name).filter(|bytes| bytes.len() == 32);
+        let algorithm = i32::try_from(key.get_integer(&ALGORITHM)?).ok()?;
+        match (algorithm, key.get_integer(&KEY_TYPE)?, key.get_integer(&CURVE)) {
             (EDDSA, TYPE_OKP, Some(CURVE_ED25519)) => {
                 let key = UnparsedPublicKey::new(&signature::ED25519, coordinate(X)?.to_vec());
                 Some((algorithm, Self::Curve(key)))
@@ -51,7 +51,7 @@ impl<'a> PublicKey<'a> {
                 Some((algorithm, Self::Curve(key)))
             }
             (RS256, TYPE_RSA, _) => {
-                let (n, e) = (key.bytes_at(&MODULUS)?, key.bytes_at(&EXPONENT)?);
+                let (n, e) = (key.get_bytes(&MODULUS)?, key.get_bytes(&EXPONENT)?);
                 let key = Self::Rsa(RsaPublicKeyComponents { n, e });
                 (256..=512).contains(&n.len()).then_some((algorithm, key))
             }
@@ -59,7 +59,7 @@ impl<'a> PublicKey<'a> {
         }
     }
 
-    pub(super) fn has_signed(&self, message: &[u8], signed: &[u8]) -> bool {
+    pub(super) fn verify(&self, message: &[u8], signed: &[u8]) -> bool {
         let verified = match self {
             Self::Curve(key) => key.verify(message, signed),
             Self::Rsa(key) => key.verify(&signature::RSA_PKCS1_2048_8192_SHA256, message, signed),

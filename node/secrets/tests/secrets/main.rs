@@ -12,7 +12,7 @@ fn keyring(keys: &[(u32, u8)]) -> Keyring {
 }
 
 #[test]
-fn sealed_values_and_keyed_hashes_are_those_of_another_implementation() {
+fn sealed_values_and_keyed_hashes_match_reference() {
     let keys = keyring(&[(258, 7)]);
     let sealed = keys.seal(Purpose::CONTACT, b"user", b"a@example.org", [9; 32]);
     let text = "4ba4d40fb37557cfd0c5d2ce2dd10c2efa9b937932a5dc7260763bdd63";
@@ -24,24 +24,24 @@ fn sealed_values_and_keyed_hashes_are_those_of_another_implementation() {
 }
 
 #[test]
-fn a_sealed_value_opens_only_whole_and_in_its_place() {
+fn sealed_value_opens_only_unmodified_and_in_its_context() {
     let keys = keyring(&[(1, 7)]);
     let sealed = keys.seal(Purpose::TOTP, b"user", b"secret", [9; 32]);
     assert_eq!(keys.open(Purpose::TOTP, b"user", &sealed).unwrap(), b"secret");
-    let damaged = Err(OpenError::Damaged);
+    let damaged = Err(OpenError::Corrupt);
     assert_eq!(keys.open(Purpose::TOTP, b"other", &sealed), damaged);
     assert_eq!(keys.open(Purpose::CONTACT, b"user", &sealed), damaged);
     assert_eq!(keyring(&[(1, 8)]).open(Purpose::TOTP, b"user", &sealed), damaged);
-    for place in 0..sealed.len() {
+    for position in 0..sealed.len() {
         let mut changed = sealed.clone();
-        changed[place] ^= 1;
+        changed[position] ^= 1;
         assert!(keys.open(Purpose::TOTP, b"user", &changed).is_err());
-        assert_eq!(keys.open(Purpose::TOTP, b"user", &sealed[..place]), damaged);
+        assert_eq!(keys.open(Purpose::TOTP, b"user", &sealed[..position]), damaged);
     }
 }
 
 #[test]
-fn a_new_first_key_seals_and_the_old_one_still_opens() {
+fn rotated_keyring_seals_with_new_key_and_opens_with_old() {
     let (old, both) = (keyring(&[(1, 7)]), keyring(&[(2, 8), (1, 7)]));
     let before = old.seal(Purpose::TOTP, b"user", b"secret", [9; 32]);
     assert_eq!(both.open(Purpose::TOTP, b"user", &before).unwrap(), b"secret");
@@ -51,15 +51,15 @@ fn a_new_first_key_seals_and_the_old_one_still_opens() {
 
     let hash = old.hash(Purpose::NETWORK, &[b"a", b"bc"]);
     for length in 0..=32 {
-        let is_hash = both.is_hash(Purpose::NETWORK, &[b"a", b"bc"], &hash[..length]);
+        let is_hash = both.verify_hash(Purpose::NETWORK, &[b"a", b"bc"], &hash[..length]);
         assert_eq!(is_hash, length >= 16, "{length}");
     }
-    assert!(!both.is_hash(Purpose::NETWORK, &[b"ab", b"c"], &hash));
-    assert!(!both.is_hash(Purpose::CONTACT, &[b"a", b"bc"], &hash));
+    assert!(!both.verify_hash(Purpose::NETWORK, &[b"ab", b"c"], &hash));
+    assert!(!both.verify_hash(Purpose::CONTACT, &[b"a", b"bc"], &hash));
 }
 
 #[test]
-fn a_key_file_is_read_as_editors_leave_it_or_refused_with_its_line() {
+fn key_file_tolerates_editor_formatting_and_reports_bad_lines() {
     let key = "aB".repeat(32);
     let edited = format!("\u{feff}# keys\r\n\r\n 7 : {key}  # new\r\n3:{key}");
     assert_eq!(format!("{:?}", Keyring::parse(&edited).unwrap()), "Keyring([7, 3])");
@@ -68,7 +68,7 @@ fn a_key_file_is_read_as_editors_leave_it_or_refused_with_its_line() {
         (format!("\n{key}"), KeyringError::Id(2)),
         (format!("0:{key}"), KeyringError::Id(1)),
         (format!("1:{}", &key[2..]), KeyringError::Key(1)),
-        (format!("1:{key}\n1:{key}"), KeyringError::Repeated(1)),
+        (format!("1:{key}\n1:{key}"), KeyringError::DuplicateId(1)),
         ((1..=17).map(|id| format!("{id}:{key}\n")).collect(), KeyringError::TooMany),
     ] {
         assert_eq!(Keyring::parse(&text).unwrap_err(), error);
@@ -76,7 +76,7 @@ fn a_key_file_is_read_as_editors_leave_it_or_refused_with_its_line() {
 }
 
 #[test]
-fn hashes_of_passwords_are_argon2id_at_the_costs_they_name() {
+fn password_hashes_use_argon2id_with_stored_costs() {
     let mut hasher = Hasher::default();
     let stored = hasher.hash("plum kettle drifts nörth", &[3; 16]);
     let output = "efdd94ac00b30d7eea5492a174b3013ad311792132612a2fb524d63c56561014";
@@ -94,7 +94,7 @@ fn hashes_of_passwords_are_argon2id_at_the_costs_they_name() {
 }
 
 #[test]
-fn length_makes_a_password_unless_it_is_filled_up() {
+fn long_passwords_are_accepted_unless_guessable() {
     let check = |typed: &str| password::check(typed, "garage-farm");
     for good in ["plum kettle drifts", "Xk3$9fLq0v!Tz7w", "839205718466031", "слива чайник север"]
     {
@@ -117,7 +117,7 @@ fn length_makes_a_password_unless_it_is_filled_up() {
 const SECRET: &[u8] = b"12345678901234567890";
 
 #[test]
-fn codes_are_those_of_rfc_6238_and_rfc_4226() {
+fn codes_match_rfc_6238_and_rfc_4226_vectors() {
     for (seconds, eight_digits) in [
         (59, "94287082"),
         (1_111_111_109, "07081804"),
@@ -136,34 +136,34 @@ fn codes_are_those_of_rfc_6238_and_rfc_4226() {
 }
 
 #[test]
-fn a_code_is_good_one_step_either_way_however_it_is_grouped() {
+fn code_is_valid_in_adjacent_steps_and_ignores_separators() {
     for now in 0..8 {
-        let step = totp::step_of(SECRET, " 338\u{a0}314\n", now * totp::STEP_MS);
+        let step = totp::matching_step(SECRET, " 338\u{a0}314\n", now * totp::STEP_MS);
         assert_eq!(step, (3..=5).contains(&now).then_some(4), "{now}");
     }
     for wrong in ["", "33831", "3383140"] {
-        assert_eq!(totp::step_of(SECRET, wrong, 4 * totp::STEP_MS), None);
+        assert_eq!(totp::matching_step(SECRET, wrong, 4 * totp::STEP_MS), None);
     }
 }
 
 #[test]
-fn an_app_is_told_the_secret_whatever_the_pool_is_called() {
+fn totp_uri_escapes_issuer_and_secret_decodes() {
     assert_eq!(
         totp::uri(SECRET, "A&B:ö", "farm.1"),
         "otpauth://totp/A%26B%20%C3%B6:farm.1?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=A%26B%20%C3%B6"
     );
     let typed = "gezd gnbv gy3t qojq gezd gnbv gy3t qojq";
-    assert_eq!(totp::secret_of(typed).unwrap(), SECRET);
-    assert_eq!(totp::secret_of("GEZDGNBV"), None);
+    assert_eq!(totp::decode_secret(typed).unwrap(), SECRET);
+    assert_eq!(totp::decode_secret("GEZDGNBV"), None);
 }
 
 #[test]
-fn a_recovery_code_is_read_from_paper_and_is_of_one_account() {
-    let (code, hash) = recovery::make(b"user", [0x72; 32]);
+fn recovery_code_ignores_formatting_and_is_bound_to_account() {
+    let (code, hash) = recovery::generate(b"user", [0x72; 32]);
     assert_eq!(code, "ojzh-e4ts-ojzh-e4ts");
     for typed in [&code, " OJZH E4TS 0JZH E4TS\n", "ojzhe4tsojzhe4ts"] {
-        assert_eq!(recovery::hash_of(b"user", typed), Some(hash), "{typed}");
+        assert_eq!(recovery::hash_input(b"user", typed), Some(hash), "{typed}");
     }
-    assert_ne!(recovery::hash_of(b"else", &code), Some(hash));
-    assert_eq!(recovery::hash_of(b"user", "234567"), None);
+    assert_ne!(recovery::hash_input(b"else", &code), Some(hash));
+    assert_eq!(recovery::hash_input(b"user", "234567"), None);
 }

@@ -4,7 +4,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use raftpool_secrets::passkey::{
-    self, Answered, Assertion, PasskeyError, Registered, RelyingParty,
+    self, Assertion, PasskeyError, RegisteredPasskey, RelyingParty, VerifiedResponse,
 };
 use serde_json::Value;
 
@@ -24,43 +24,47 @@ fn bytes(text: &Value) -> Vec<u8> {
     URL_SAFE_NO_PAD.decode(text).expect("base64url")
 }
 
-fn register(site: &RelyingParty, passkey: &Value) -> Result<Registered, PasskeyError> {
+fn register(site: &RelyingParty, passkey: &Value) -> Result<RegisteredPasskey, PasskeyError> {
     let [client, object] =
         ["clientDataJSON", "attestationObject"].map(|name| bytes(&passkey["made"][name]));
     passkey::register(site, &client, &object)
 }
 
-fn parts(answer: &Value) -> [Vec<u8>; 3] {
-    ["clientDataJSON", "authenticatorData", "signature"].map(|name| bytes(&answer[name]))
+fn parts(response: &Value) -> [Vec<u8>; 3] {
+    ["clientDataJSON", "authenticatorData", "signature"].map(|name| bytes(&response[name]))
 }
 
-fn verify(site: &RelyingParty, key: &[u8], parts: &[Vec<u8>; 3]) -> Result<Answered, PasskeyError> {
+fn verify(
+    site: &RelyingParty,
+    key: &[u8],
+    parts: &[Vec<u8>; 3],
+) -> Result<VerifiedResponse, PasskeyError> {
     let [client_data_json, authenticator_data, signature] = parts;
     let assertion = Assertion { client_data_json, authenticator_data, signature };
     passkey::verify(site, key, assertion)
 }
 
 #[test]
-fn passkeys_of_chromium_are_taken_with_each_algorithm_when_their_user_was_verified() {
+fn verified_chromium_passkeys_are_accepted_for_each_algorithm() {
     let (site, passkeys) = recorded();
     for passkey in &passkeys {
-        let made = register(&site, passkey).unwrap();
-        assert_eq!(made.id, bytes(&passkey["id"]));
-        assert_eq!(made.algorithm, passkey["alg"]);
-        assert_eq!(made.answered.challenge, b"the challenge to create");
-        let answer = |given| verify(&site, &made.public_key, &parts(given));
-        let used = answer(&passkey["used"]).unwrap();
+        let registered = register(&site, passkey).unwrap();
+        assert_eq!(registered.id, bytes(&passkey["id"]));
+        assert_eq!(registered.algorithm, passkey["alg"]);
+        assert_eq!(registered.response.challenge, b"the challenge to create");
+        let response = |assertion| verify(&site, &registered.public_key, &parts(assertion));
+        let used = response(&passkey["used"]).unwrap();
         assert_eq!(used.challenge, b"the challenge to get");
-        assert_eq!((made.answered.sign_count, used.sign_count), (1, 2));
-        assert_eq!(answer(&passkey["unverified"]), Err(PasskeyError::NotVerified));
+        assert_eq!((registered.response.sign_count, used.sign_count), (1, 2));
+        assert_eq!(response(&passkey["unverified"]), Err(PasskeyError::NotVerified));
         for other in passkeys.iter().filter(|other| *other != passkey) {
-            assert_eq!(answer(&other["used"]), Err(PasskeyError::Signature));
+            assert_eq!(response(&other["used"]), Err(PasskeyError::Signature));
         }
     }
 }
 
 #[test]
-fn an_answer_is_good_for_one_site_and_one_ceremony() {
+fn response_is_bound_to_site_and_ceremony() {
     let (site, [passkey, ..]) = recorded();
     let key = register(&site, &passkey).unwrap().public_key;
     for (id, origin) in [("pool.example", &*site.origin), ("localhost", "http://localhost")] {
@@ -76,37 +80,37 @@ fn an_answer_is_good_for_one_site_and_one_ceremony() {
 }
 
 #[test]
-fn no_byte_of_an_assertion_can_be_changed_or_cut() {
+fn modified_or_truncated_assertion_is_rejected() {
     let (site, passkeys) = recorded();
     for passkey in &passkeys {
         let key = register(&site, passkey).unwrap().public_key;
         let whole = parts(&passkey["used"]);
         for (part, bytes) in whole.iter().enumerate() {
-            for place in 0..bytes.len() {
+            for position in 0..bytes.len() {
                 let mut changed = whole.clone();
-                changed[part][place] ^= 1;
-                assert!(verify(&site, &key, &changed).is_err(), "{part} {place}");
-                changed[part].truncate(place);
-                assert!(verify(&site, &key, &changed).is_err(), "{part} {place}");
+                changed[part][position] ^= 1;
+                assert!(verify(&site, &key, &changed).is_err(), "{part} {position}");
+                changed[part].truncate(position);
+                assert!(verify(&site, &key, &changed).is_err(), "{part} {position}");
             }
         }
     }
 }
 
 #[test]
-fn a_damaged_attestation_object_is_refused_or_gives_a_key_within_bounds() {
+fn corrupt_attestation_is_rejected_or_yields_bounded_key() {
     let (site, passkeys) = recorded();
     for passkey in &passkeys {
         let client = bytes(&passkey["made"]["clientDataJSON"]);
         let whole = bytes(&passkey["made"]["attestationObject"]);
         let read = |object: &[u8]| passkey::register(&site, &client, object);
-        for place in 0..whole.len() {
-            assert!(read(&whole[..place]).is_err(), "{place}");
+        for position in 0..whole.len() {
+            assert!(read(&whole[..position]).is_err(), "{position}");
             // CBOR initial bytes, including 64-bit lengths, an indefinite length and a tag.
             for head in [0x00, 0x3b, 0x5b, 0x7b, 0x9b, 0xbb, 0xbf, 0xc0, 0xff] {
                 let mut changed = whole.clone();
-                changed[place] = head;
-                assert!(!read(&changed).is_ok_and(|made| made.public_key.len() > 632));
+                changed[position] = head;
+                assert!(!read(&changed).is_ok_and(|registered| registered.public_key.len() > 632));
             }
         }
         assert!(read(&vec![0x81; 1_000_000]).is_err(), "arrays in arrays");

@@ -5,29 +5,29 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_api::dto::node::Daemon as DaemonState;
-use raftpool_api::{Condition, TemplateFacts};
+use raftpool_api::{Condition, TemplateInfo};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::daemon_set::Health;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, TARGET_BLOCK_TIME};
-use raftpool_monero_mining::{Condition as Jobs, Feed, MoneroParts};
+use raftpool_monero_mining::{Feed, FeedStatus as Jobs, MoneroDeps};
 use raftpool_monero_payout::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
-use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
+use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutService};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_randomx::{HasherPool, Mode, Settings, Status};
-use raftpool_stratum::{StratumConfig, StratumParts, StratumServer};
+use raftpool_stratum::{StratumConfig, StratumDeps, StratumServer};
 use tokio::task::JoinSet;
 
 use super::config::{self, Options};
 use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons};
-use crate::coins::{Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
+use crate::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::PayoutSection;
 use crate::system::{SystemClock, now_ms};
 
 /// One hour of blocks.
 const SAMPLE_BLOCKS: u64 = 30;
 /// A transaction can wait many minutes for the next block.
-const STANDSTILL_MAX: Duration = Duration::from_secs(30 * 60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 pub(super) struct MoneroChain {
     network: Network,
@@ -54,8 +54,8 @@ struct Mining {
 }
 
 impl MoneroChain {
-    pub(super) fn connect(parts: ChainParts) -> anyhow::Result<Self> {
-        let ChainParts { config, cluster, peers, .. } = parts;
+    pub(super) fn connect(deps: ChainDeps) -> anyhow::Result<Self> {
+        let ChainDeps { config, cluster, peers, .. } = deps;
         let (network, own) = (config::network_of(&config)?, config::daemons(&config)?);
         let wallet = config::wallet(&config, config.wallet_password.clone())?;
         let wallet = wallet.map(LocalWallet::new);
@@ -81,41 +81,41 @@ impl MoneroChain {
         })
     }
 
-    async fn mining_server(&self, parts: MiningParts) -> anyhow::Result<StratumServer> {
+    async fn mining_server(&self, deps: MiningDeps) -> anyhow::Result<StratumServer> {
         let recommended = raftpool_monero_mining::default_config(Vec::new());
         // These limits are not configurable.
         let config = StratumConfig {
             verification_queue_max: recommended.verification_queue_max,
             shares_in_flight_per_connection: recommended.shares_in_flight_per_connection,
-            ..parts.config
+            ..deps.config
         };
         let settings = Settings {
             mode: self.randomx_mode,
             threads: config.verifier_threads,
             ..Settings::default()
         };
-        let hasher = HasherPool::start(crate::hasher::launcher(), settings, &parts.registry)?;
+        let hasher = HasherPool::start(crate::hasher::launcher(), settings, &deps.registry)?;
         let hasher = Arc::new(hasher);
-        let server_parts = StratumParts {
-            cluster: parts.cluster,
+        let server_deps = StratumDeps {
+            cluster: deps.cluster,
             clock: Arc::new(SystemClock),
-            registry: parts.registry,
-            identity: parts.identity,
+            registry: deps.registry,
+            identity: deps.identity,
         };
-        let monero = MoneroParts {
+        let monero = MoneroDeps {
             daemons: self.daemons.clone(),
             hasher: hasher.clone(),
             pool_address: self.pool_address.clone(),
             network: self.network,
             reconnect_to: None,
         };
-        let (server, feed) = raftpool_monero_mining::start(config, server_parts, monero).await?;
+        let (server, feed) = raftpool_monero_mining::start(config, server_deps, monero).await?;
         let hasher = Arc::downgrade(&hasher);
         *self.mining.lock() = Some(Mining { feed, hasher });
         Ok(server)
     }
 
-    async fn lend(&self, from_node: u64, request: Request) -> Result<Response, String> {
+    async fn serve_peer(&self, from_node: u64, request: Request) -> Result<Response, String> {
         let Request::Opaque(request) = request else {
             return Err("this coin does not support the request type".into());
         };
@@ -132,15 +132,15 @@ impl MoneroChain {
 }
 
 impl Chain for MoneroChain {
-    fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>> {
-        Box::pin(self.mining_server(parts))
+    fn start_mining(&self, deps: MiningDeps) -> BoxFuture<'_, anyhow::Result<StratumServer>> {
+        Box::pin(self.mining_server(deps))
     }
 
-    fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService> {
+    fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService> {
         let config = PayoutConfig {
             sample_blocks: SAMPLE_BLOCKS,
-            standstill_max: STANDSTILL_MAX,
-            disabled_gateways: parts.disabled_gateways,
+            stall_timeout: STALL_TIMEOUT,
+            disabled_gateways: deps.disabled_gateways,
             ..self.timing.to_config()
         };
         let peers: Arc<dyn WalletPeers> = Arc::new(PeerWallets(self.peers.clone()));
@@ -151,20 +151,20 @@ impl Chain for MoneroChain {
             other_nodes: Arc::new(move || members.other_members()),
             network: self.network,
             pool_address: self.pool_address.clone(),
-            cluster: parts.cluster.clone(),
+            cluster: deps.cluster.clone(),
             wallet: self.wallet.clone(),
-            peers: (!parts.hides_peer_wallets).then_some(peers),
+            peers: (!deps.hides_peer_wallets).then_some(peers),
             view_key: None,
             fee_priority: self.fee_priority,
         };
-        let service_parts = PayoutParts {
-            cluster: parts.cluster,
+        let service_deps = PayoutDeps {
+            cluster: deps.cluster,
             clock: Arc::new(SystemClock),
             coin: coin.into_coin(),
-            registry: parts.registry,
-            step_hook: parts.step_hook,
+            registry: deps.registry,
+            step_hook: deps.step_hook,
         };
-        Ok(PayoutService::start(config, service_parts)?)
+        Ok(PayoutService::start(config, service_deps)?)
     }
 
     fn daemons(&self) -> Vec<DaemonState> {
@@ -182,12 +182,12 @@ impl Chain for MoneroChain {
         states.collect()
     }
 
-    fn template(&self) -> Option<TemplateFacts> {
+    fn template(&self) -> Option<TemplateInfo> {
         let feed = self.mining.lock().as_ref()?.feed.clone();
         let (template, age) = (feed.template()?, feed.template_age()?);
         let hashrate = template.difficulty.get() / u128::from(TARGET_BLOCK_TIME.as_secs());
         let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
-        Some(TemplateFacts {
+        Some(TemplateInfo {
             height: template.height,
             topoheight: template.height.saturating_sub(1),
             network_difficulty: template.difficulty.to_string(),
@@ -203,14 +203,14 @@ impl Chain for MoneroChain {
         let Some(Mining { feed, hasher }) = mining.as_ref() else {
             return Vec::new();
         };
-        let jobs = feed.condition();
+        let jobs = feed.status();
         let mut conditions = vec![Condition::new("jobs", jobs.is_mining(), jobs.to_string())];
         conditions.extend(hasher.upgrade().map(|it| hasher_condition(&it.status())));
         conditions
     }
 
     fn jobs_fault(&self) -> Option<String> {
-        let jobs = self.mining.lock().as_ref()?.feed.condition();
+        let jobs = self.mining.lock().as_ref()?.feed.status();
         match jobs {
             Jobs::Starting | Jobs::Mining => None,
             Jobs::NoDaemon(_) | Jobs::Unsupported(_) | Jobs::HasherUnavailable => {
@@ -220,7 +220,7 @@ impl Chain for MoneroChain {
     }
 
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {
-        Box::pin(self.lend(from_node, request))
+        Box::pin(self.serve_peer(from_node, request))
     }
 }
 

@@ -11,7 +11,7 @@ use raftpool_stratum::Protocol;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::config::{CoinConfig, ConfigError, read_secret, word};
+use crate::config::{CoinConfig, ConfigError, case_insensitive, read_secret};
 
 /// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block
 /// on an old tip earns nothing, so there is no grace period.
@@ -43,11 +43,11 @@ const DAEMON_PASSWORD_KEY: &str = "options.daemon_password_file";
 pub(super) struct Options {
     /// How shares are hashed: "fast" needs 2.3 GiB of memory, "light" needs 256 MiB and is nine times
     /// slower, and "auto" uses fast mode while enough memory is available.
-    #[serde(deserialize_with = "word")]
+    #[serde(deserialize_with = "case_insensitive")]
     pub(super) randomx_mode: RandomxMode,
     /// Fee priority of the payouts that this node creates as the leader: "low", "normal", "elevated" or
     /// "highest". They cost about 1, 4, 16 and 200 times the minimum fee.
-    #[serde(deserialize_with = "word")]
+    #[serde(deserialize_with = "case_insensitive")]
     pub(super) fee_priority: FeePriority,
     /// Username of the daemons' `--rpc-login`. It applies to every URL in `daemon.urls`.
     daemon_username: Option<String>,
@@ -141,7 +141,7 @@ pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
     let mut wallets = sections.wallet.iter();
     let rules = [
         (
-            listeners.iter().all(|it| it.speaks == Protocol::STRATUM),
+            listeners.iter().all(|it| it.protocol == Protocol::STRATUM),
             "stratum.listener.dialect",
             "Monero miners support only \"stratum\"",
         ),
@@ -161,7 +161,7 @@ pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
             "not supported for Monero: the wallet reconnects to its own --daemon-address",
         ),
     ];
-    if let Some((_, key, problem)) = rules.into_iter().find(|(holds, ..)| !holds) {
+    if let Some((_, key, problem)) = rules.into_iter().find(|(is_valid, ..)| !is_valid) {
         return Err(ConfigError::value(key, problem));
     }
     daemons_with(config, login(options.daemon_username, None))?;

@@ -4,37 +4,39 @@ use raftpool_monero_chain::daemon::Info;
 use raftpool_monero_chain::daemon_set::{Health, MemberStatus};
 use raftpool_monero_chain::wallet::code::NOT_OPEN;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
-use raftpool_monero_payout::signing_obstacle;
+use raftpool_monero_payout::signing_blocker;
 
 use super::config;
 use crate::config::{CoinConfig, ConfigError};
-use crate::doctor::{Finding, chain_of};
+use crate::doctor::{Finding, error_chain};
 
 /// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
 
-pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
+pub(super) async fn diagnose(config: &CoinConfig) -> Vec<Finding> {
     let (daemons, address) = match daemons_and_address(config) {
         Ok(found) => found,
-        Err(error) => return vec![unreadable("daemon", error)],
+        Err(error) => return vec![unreadable_config("daemon", error)],
     };
     daemons.poll().await;
     let mut findings = Vec::new();
     for member in daemons.statuses() {
         findings.push(match (&member.health, &member.info) {
-            (Health::Healthy, Some(info)) => healthy(&member.daemon, info, &address).await,
-            _ => unhealthy(&member),
+            (Health::Healthy, Some(info)) => {
+                check_healthy_daemon(&member.daemon, info, &address).await
+            }
+            _ => unhealthy_daemon(&member),
         });
     }
     let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
     let password = config.read_wallet_password();
     match password.and_then(|password| config::wallet(config, password)) {
         Ok(Some(client)) => {
-            let examined = wallet(&client, &address, tip).await;
-            findings.push(examined.unwrap_or_else(|error| unusable_wallet(&error)));
+            let checked = check_wallet(&client, &address, tip).await;
+            findings.push(checked.unwrap_or_else(|error| unusable_wallet(&error)));
         }
         Ok(None) => {}
-        Err(error) => findings.push(unreadable("wallet", error)),
+        Err(error) => findings.push(unreadable_config("wallet", error)),
     }
     let section = config.sections.wallet.as_ref();
     if section.is_some_and(|it| it.username.is_none() && !it.url.contains('@')) {
@@ -52,13 +54,13 @@ fn daemons_and_address(config: &CoinConfig) -> Result<(DaemonSet, Address), Conf
     Ok((daemons, config::pool_address_of(config)?))
 }
 
-fn unreadable(subject: &str, error: ConfigError) -> Finding {
+fn unreadable_config(subject: &str, error: ConfigError) -> Finding {
     let advice = "write the RPC password to that file, and run this command as a user who can \
                   read it";
-    Finding::problem(subject, chain_of(error), advice)
+    Finding::problem(subject, error_chain(error), advice)
 }
 
-async fn healthy(daemon: &Daemon, info: &Info, address: &Address) -> Finding {
+async fn check_healthy_daemon(daemon: &Daemon, info: &Info, address: &Address) -> Finding {
     if let Err(error) = daemon.block_template(address).await {
         let advice = match error.unsupported_fork() {
             Some(_) => "the network has forked; upgrade Raftpool (docs/setup/monero.md)",
@@ -66,21 +68,21 @@ async fn healthy(daemon: &Daemon, info: &Info, address: &Address) -> Finding {
         };
         return Finding::problem("daemon", error.to_string(), advice);
     }
-    let seen = format!("{}: height {}", daemon.name(), info.tip_height);
+    let summary = format!("{}: height {}", daemon.name(), info.tip_height);
     match info.peers {
         Some(peers) => {
-            let seen = format!("{seen}, version {}, {peers} peers", info.version);
-            Finding::fine("daemon", seen)
+            let summary = format!("{summary}, version {}, {peers} peers", info.version);
+            Finding::fine("daemon", summary)
         }
         None => Finding::warning(
             "daemon",
-            format!("{seen}, restricted RPC: the pool cannot tell whether it has peers"),
+            format!("{summary}, restricted RPC: the pool cannot tell whether it has peers"),
             "use the daemon's unrestricted RPC port, on a private network",
         ),
     }
 }
 
-fn unhealthy(member: &MemberStatus) -> Finding {
+fn unhealthy_daemon(member: &MemberStatus) -> Finding {
     let advice = match member.health {
         Health::WrongNetwork(_) => "start the daemon on the pool's network, or correct `urls`",
         Health::NotSynchronized | Health::Lagging(_) => {
@@ -92,17 +94,22 @@ fn unhealthy(member: &MemberStatus) -> Finding {
              [coins.monero.options] must match its --rpc-login"
         }
     };
-    let seen = format!("{} {}", member.daemon.name(), member.health);
-    Finding::problem("daemon", seen, advice)
+    let summary = format!("{} {}", member.daemon.name(), member.health);
+    Finding::problem("daemon", summary, advice)
 }
 
-async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Finding, ChainError> {
+async fn check_wallet(
+    client: &Wallet,
+    pool: &Address,
+    tip: Option<u64>,
+) -> Result<Finding, ChainError> {
     let (name, address) = (client.name(), client.address().await?);
     if address != *pool {
-        let seen = format!("the wallet at {name} has address {address}, which is not the pool's");
+        let summary =
+            format!("the wallet at {name} has address {address}, which is not the pool's");
         let advice = "open the pool's wallet, or restore it from its seed; to use another \
                       wallet, see `raftpool pool move-wallet --help`";
-        return Ok(Finding::problem("wallet", seen, advice));
+        return Ok(Finding::problem("wallet", summary, advice));
     }
     client.check_can_sign().await?;
     client.view_key().await?;
@@ -114,7 +121,7 @@ async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Fin
     }
     let currency = raftpool_monero_chain::coin().params.currency;
     let balance = client.balance().await?;
-    let seen = format!(
+    let summary = format!(
         "{name}: {}, of which {} is unlocked",
         currency.amount(balance.total_atomic),
         currency.amount(balance.unlocked_atomic)
@@ -124,11 +131,11 @@ async fn wallet(client: &Wallet, pool: &Address, tip: Option<u64>) -> Result<Fin
     Ok(match behind > BEHIND_MAX {
         true => Finding::warning(
             "wallet",
-            format!("{seen}, as of {behind} blocks ago"),
+            format!("{summary}, as of {behind} blocks ago"),
             "wait for the wallet to sync, or check its --daemon-address; until then it sends no \
              payouts",
         ),
-        false => Finding::fine("wallet", seen),
+        false => Finding::fine("wallet", summary),
     })
 }
 
@@ -141,7 +148,7 @@ async fn refresh(client: &Wallet) -> Result<(), ChainError> {
 }
 
 fn unusable_wallet(error: &ChainError) -> Finding {
-    if let Some((cause, remedy)) = signing_obstacle(error) {
+    if let Some((cause, remedy)) = signing_blocker(error) {
         return Finding::problem("wallet", format!("{} {cause}", error.endpoint), remedy);
     }
     let advice = match error.code() {

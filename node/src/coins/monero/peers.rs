@@ -13,10 +13,10 @@ use raftpool_monero_chain::daemon_set::Health;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Daemon, DaemonSet, Transport, TransportError};
 use raftpool_monero_payout::WalletPeers;
-use raftpool_raft::AskError;
+use raftpool_raft::PeerRpcError;
 use tokio::sync::Semaphore;
 
-use crate::coins::{AskPeers, CoinPeers};
+use crate::coins::{CoinPeers, PeerRpc};
 
 // The first byte of a request. These values are part of the protocol between releases.
 /// The response has one byte for each usable daemon: its position in `daemon.urls`.
@@ -108,7 +108,7 @@ pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<
 
 /// Returns a node's usable daemons, or none if it is down or does not have the coin.
 async fn daemons_of(peers: Arc<CoinPeers>, node_id: u64) -> Vec<Daemon> {
-    let listed = peers.ask_opaque(node_id, vec![LIST_DAEMONS], LIST_TIMEOUT);
+    let listed = peers.request_opaque(node_id, vec![LIST_DAEMONS], LIST_TIMEOUT);
     let positions = listed.await.unwrap_or_default();
     let daemon = |position: u8| {
         Daemon::new(Arc::new(PeerDaemon {
@@ -134,12 +134,12 @@ impl PeerDaemon {
         request.extend_from_slice(path.as_bytes());
         request.push(b'\n');
         request.extend_from_slice(&body);
-        let asked = self.peers.ask_opaque(self.node_id, request, CALL_TIMEOUT);
-        let response = asked.await.map_err(|error| match error {
-            AskError::NotSent(reason) | AskError::Refused(reason) => {
+        let call = self.peers.request_opaque(self.node_id, request, CALL_TIMEOUT);
+        let response = call.await.map_err(|error| match error {
+            PeerRpcError::NotSent(reason) | PeerRpcError::Rejected(reason) => {
                 TransportError::NotSent(reason)
             }
-            AskError::NoAnswer(reason) => TransportError::OutcomeUnknown(reason),
+            PeerRpcError::NoResponse(reason) => TransportError::OutcomeUnknown(reason),
         })?;
         let reason = match response.as_slice() {
             [RESPONDED, body @ ..] => return Ok(Bytes::copy_from_slice(body)),
@@ -172,7 +172,7 @@ impl WalletPeers for PeerWallets {
         self.0.other_members()
     }
 
-    fn ask(
+    fn request(
         &self,
         node_id: u64,
         request: Vec<u8>,
@@ -180,7 +180,7 @@ impl WalletPeers for PeerWallets {
     ) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         let request = tagged(CALL_WALLET, &request);
         Box::pin(async move {
-            let response = self.0.ask_opaque(node_id, request, timeout).await;
+            let response = self.0.request_opaque(node_id, request, timeout).await;
             response.map_err(|error| error.to_string())
         })
     }
@@ -206,9 +206,9 @@ mod tests {
     use super::*;
 
     /// A daemon with a fixed result.
-    struct Fixed(&'static str, Mutex<Result<Bytes, TransportError>>);
+    struct FixedTransport(&'static str, Mutex<Result<Bytes, TransportError>>);
 
-    impl Transport for Fixed {
+    impl Transport for FixedTransport {
         fn name(&self) -> &str {
             self.0
         }
@@ -222,14 +222,19 @@ mod tests {
         }
     }
 
-    impl AskPeers for DaemonServer {
-        fn ask(&self, _: u64, sent: Bytes, _: Duration) -> BoxFuture<'_, Result<Bytes, AskError>> {
+    impl PeerRpc for DaemonServer {
+        fn request(
+            &self,
+            _: u64,
+            sent: Bytes,
+            _: Duration,
+        ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
             Box::pin(async move {
                 let Some(Request::Opaque(request)) = NodeRequest::decode(sent).unwrap().request
                 else {
                     panic!("the request is not opaque");
                 };
-                let response = self.respond(&request).await.map_err(AskError::Refused)?;
+                let response = self.respond(&request).await.map_err(PeerRpcError::Rejected)?;
                 let response = Some(Response::Opaque(response));
                 Ok(Bytes::from(NodeResponse { response }.encode_to_vec()))
             })
@@ -241,15 +246,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_usable_daemons_are_lent_and_an_unknown_outcome_stays_unknown() {
+    async fn lends_only_usable_daemons_and_preserves_unknown_outcome() {
         let info = json!({"result": {
             "status": "OK", "nettype": "fakechain", "height": 8, "wide_difficulty": "0x1",
             "top_block_hash": "00".repeat(32), "synchronized": true,
             "incoming_connections_count": 0, "outgoing_connections_count": 0,
         }});
-        let refused = TransportError::NotSent("refused".into());
-        let down = Arc::new(Fixed("down", Mutex::new(Err(refused.clone()))));
-        let up = Arc::new(Fixed("up", Mutex::new(Ok(Bytes::from(info.to_string())))));
+        let not_sent = TransportError::NotSent("refused".into());
+        let down = Arc::new(FixedTransport("down", Mutex::new(Err(not_sent.clone()))));
+        let up = Arc::new(FixedTransport("up", Mutex::new(Ok(Bytes::from(info.to_string())))));
         let own = vec![Daemon::new(down), Daemon::new(up.clone())];
         let set = DaemonSet::new(Network::Regtest, own.clone());
         set.poll().await;
@@ -262,7 +267,7 @@ mod tests {
         let names: Vec<_> = borrowed.iter().map(Daemon::name).collect();
         assert_eq!(names, ["2 of node 2"]);
         assert_eq!(borrowed[0].info().await.unwrap().tip_height, 7);
-        for error in [refused, TransportError::OutcomeUnknown("lost".into())] {
+        for error in [not_sent, TransportError::OutcomeUnknown("lost".into())] {
             *up.1.lock() = Err(error.clone());
             let failed = borrowed[0].send_raw_transaction(&[1]).await.unwrap_err();
             assert_eq!(failed.may_have_executed(), error.may_have_executed());

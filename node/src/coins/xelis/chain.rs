@@ -5,18 +5,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_api::TemplateFacts;
+use raftpool_api::TemplateInfo;
 use raftpool_api::dto::node::Daemon;
 use raftpool_chain::{
     Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, Template, TemplateFeed, Wallet,
     WalletClient,
 };
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_payout::{PayoutConfig, PayoutParts, PayoutService};
+use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutService};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
-use raftpool_stratum::{StratumParts, StratumServer};
-use raftpool_xelis_mining::XelisParts;
+use raftpool_stratum::{StratumDeps, StratumServer};
+use raftpool_xelis_mining::XelisDeps;
 use raftpool_xelis_payout::XelisPayouts;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -24,7 +24,7 @@ use tokio::task::JoinSet;
 use super::daemons::{ClusterDaemons, DaemonServer};
 use super::wallets::{WalletServer, peer_wallets};
 use super::{daemon_clients, network_of};
-use crate::coins::{Chain, ChainParts, CoinPeers, MiningParts, PayingParts};
+use crate::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::CoinConfig;
 use crate::system::{SystemClock, now_ms};
 
@@ -47,8 +47,8 @@ pub(super) struct XelisChain {
 }
 
 impl XelisChain {
-    pub(super) fn connect(parts: ChainParts) -> anyhow::Result<Self> {
-        let ChainParts { config, params, cluster, peers } = parts;
+    pub(super) fn connect(deps: ChainDeps) -> anyhow::Result<Self> {
+        let ChainDeps { config, params, cluster, peers } = deps;
         let (section, network) = (&config.sections.daemon, network_of(&config)?);
         let pool_address = Address::parse(&config.sections.pool.address, network)
             .with_context(|| config.key("pool.address"))?;
@@ -66,11 +66,11 @@ impl XelisChain {
             Duration::from_millis(section.template_poll_ms),
         );
         let (mut tasks, template_at_ms) = (JoinSet::new(), Arc::new(AtomicU64::new(0)));
-        tasks.spawn(note_templates(templates.clone(), template_at_ms.clone()));
-        let lend = |wallet| WalletServer::new(wallet, cluster, network, params.payees_max);
+        tasks.spawn(record_template_times(templates.clone(), template_at_ms.clone()));
+        let serve_peer = |wallet| WalletServer::new(wallet, cluster, network, params.payees_max);
         Ok(Self {
             daemon_server: DaemonServer::new(local.clone(), network),
-            wallet_server: wallet.clone().map(lend),
+            wallet_server: wallet.clone().map(serve_peer),
             config,
             network,
             pool_address,
@@ -84,33 +84,33 @@ impl XelisChain {
         })
     }
 
-    async fn mining_server(&self, parts: MiningParts) -> anyhow::Result<StratumServer> {
-        let server_parts = StratumParts {
-            cluster: parts.cluster,
+    async fn mining_server(&self, deps: MiningDeps) -> anyhow::Result<StratumServer> {
+        let server_deps = StratumDeps {
+            cluster: deps.cluster,
             clock: Arc::new(SystemClock),
-            registry: parts.registry,
-            identity: parts.identity,
+            registry: deps.registry,
+            identity: deps.identity,
         };
-        let xelis = XelisParts {
+        let xelis = XelisDeps {
             daemons: self.daemons.clone(),
             templates: self.templates.clone(),
             extra_nonce_key: rand::random(),
             pool_address: self.pool_address.clone(),
             network: self.network,
         };
-        Ok(raftpool_xelis_mining::start(parts.config, server_parts, xelis).await?)
+        Ok(raftpool_xelis_mining::start(deps.config, server_deps, xelis).await?)
     }
 
-    async fn lend(&self, from_node: u64, request: Request) -> Result<Response, String> {
+    async fn serve_peer(&self, from_node: u64, request: Request) -> Result<Response, String> {
         match request {
             Request::Daemon(request) => {
-                let response = self.daemon_server.answer(from_node, request).await?;
+                let response = self.daemon_server.reply(from_node, request).await?;
                 Ok(Response::Daemon(response))
             }
             Request::Wallet(request) => {
                 let wallet = self.wallet_server.as_ref();
                 let wallet = wallet.ok_or("this node has no wallet")?;
-                Ok(Response::Wallet(wallet.answer(from_node, request).await?))
+                Ok(Response::Wallet(wallet.reply(from_node, request).await?))
             }
             _ => Err("this coin does not support the request type".into()),
         }
@@ -118,19 +118,19 @@ impl XelisChain {
 }
 
 impl Chain for XelisChain {
-    fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>> {
-        Box::pin(self.mining_server(parts))
+    fn start_mining(&self, deps: MiningDeps) -> BoxFuture<'_, anyhow::Result<StratumServer>> {
+        Box::pin(self.mining_server(deps))
     }
 
-    fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService> {
+    fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService> {
         let config = PayoutConfig {
-            disabled_gateways: parts.disabled_gateways,
+            disabled_gateways: deps.disabled_gateways,
             ..self.config.sections.payout.to_config()
         };
         let coin = XelisPayouts {
             daemons: self.daemons.clone(),
             wallet: self.wallet.clone(),
-            peer_wallets: match parts.hides_peer_wallets {
+            peer_wallets: match deps.hides_peer_wallets {
                 true => Arc::new(Vec::new),
                 false => peer_wallets(self.peers.clone()),
             },
@@ -138,14 +138,14 @@ impl Chain for XelisChain {
             network: self.network,
             peers_needed: self.config.sections.daemon.peers_needed(self.network),
         };
-        let service_parts = PayoutParts {
-            cluster: parts.cluster,
+        let service_deps = PayoutDeps {
+            cluster: deps.cluster,
             clock: Arc::new(SystemClock),
             coin: coin.into_coin(),
-            registry: parts.registry,
-            step_hook: parts.step_hook,
+            registry: deps.registry,
+            step_hook: deps.step_hook,
         };
-        Ok(PayoutService::start(config, service_parts)?)
+        Ok(PayoutService::start(config, service_deps)?)
     }
 
     fn daemons(&self) -> Vec<Daemon> {
@@ -159,9 +159,9 @@ impl Chain for XelisChain {
         daemons.collect()
     }
 
-    fn template(&self) -> Option<TemplateFacts> {
+    fn template(&self) -> Option<TemplateInfo> {
         let template = self.templates.borrow().clone()?;
-        Some(TemplateFacts {
+        Some(TemplateInfo {
             height: template.height,
             topoheight: template.topoheight,
             network_difficulty: template.difficulty.to_string(),
@@ -174,7 +174,7 @@ impl Chain for XelisChain {
     }
 
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {
-        Box::pin(self.lend(from_node, request))
+        Box::pin(self.serve_peer(from_node, request))
     }
 }
 
@@ -198,7 +198,7 @@ pub(super) fn wallet_client(
 }
 
 /// Records when each template arrives.
-async fn note_templates(
+async fn record_template_times(
     mut templates: watch::Receiver<Option<Arc<Template>>>,
     template_at_ms: Arc<AtomicU64>,
 ) {

@@ -10,13 +10,13 @@
 //! (guarantee P10). It never moves funds: it leads either to a resend or to a decision that every
 //! trusted daemon must confirm.
 
+mod call_kind;
 mod cluster;
 mod codec;
-mod kind;
-mod others;
 mod peer;
+mod peer_health;
+mod remotes;
 mod server;
-mod standing;
 
 #[cfg(test)]
 mod tests;

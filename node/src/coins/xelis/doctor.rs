@@ -10,9 +10,9 @@ use raftpool_chain::{
 
 use super::network_of;
 use crate::config::{CoinConfig, WalletSection};
-use crate::doctor::{Finding, chain_of};
+use crate::doctor::{Finding, error_chain};
+use crate::formatting::duration;
 use crate::system::now_ms;
-use crate::words::duration;
 
 /// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
 const BEHIND_MAX: u64 = 10;
@@ -21,38 +21,38 @@ const CLOCK_AHEAD_MAX_MS: u64 = 2_000;
 /// Blocks arrive every few seconds, so the newest one approximates the current time.
 const BLOCK_AGE_MAX_MS: u64 = 120_000;
 
-pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
+pub(super) async fn diagnose(config: &CoinConfig) -> Vec<Finding> {
     let (network, address) = match pool(config) {
         Ok(pool) => pool,
         Err(error) => {
-            return vec![Finding::problem("pool", chain_of(error), "correct this section")];
+            return vec![Finding::problem("pool", error_chain(error), "correct this section")];
         }
     };
     let mut findings = Vec::new();
     let mut newest: Option<Tip> = None;
     for url in &config.sections.daemon.urls {
-        match daemon(config, network, &address, url).await {
+        match check_daemon(config, network, &address, url).await {
             Ok((found, tip)) => {
                 findings.extend(found);
                 newest = newest.max(tip);
             }
             Err(error) => findings.push(Finding::problem(
                 "daemon",
-                format!("{}: {}", without_credentials(url), chain_of(error)),
+                format!("{}: {}", without_credentials(url), error_chain(error)),
                 "start the daemon, correct daemon.urls, or make sure that this host can reach it",
             )),
         }
     }
-    findings.extend(newest.map(|tip| clock(tip.block_ms, now_ms())));
+    findings.extend(newest.map(|tip| check_clock(tip.block_ms, now_ms())));
     if let Some(section) = &config.sections.wallet {
         findings.push(match config.read_wallet_password() {
             Ok(password) => {
                 let password = password.unwrap_or_default();
-                let examined = wallet(config, network, section, &password, newest).await;
-                examined.unwrap_or_else(|error| {
+                let checked = check_wallet(config, network, section, &password, newest).await;
+                checked.unwrap_or_else(|error| {
                     Finding::problem(
                         "wallet",
-                        format!("{}: {}", section.url, chain_of(error)),
+                        format!("{}: {}", section.url, error_chain(error)),
                         "start the wallet with its RPC server enabled, or correct [wallet]: the \
                          username and password must match the wallet's --rpc-username and \
                          --rpc-password",
@@ -61,7 +61,7 @@ pub(super) async fn examine(config: &CoinConfig) -> Vec<Finding> {
             }
             Err(error) => Finding::problem(
                 "wallet",
-                chain_of(error),
+                error_chain(error),
                 "write the wallet's RPC password to that file, and run this command as a user who \
                  can read it",
             ),
@@ -85,7 +85,7 @@ struct Tip {
 }
 
 /// Checks one daemon, and returns the findings with its newest block.
-async fn daemon(
+async fn check_daemon(
     config: &CoinConfig,
     network: Network,
     address: &Address,
@@ -96,28 +96,28 @@ async fn daemon(
     let info = client.info().await?;
     let status = client.sync_status().await?;
     let (version, topoheight) = (&info.version, status.our_topoheight);
-    let seen = format!("{url}: {version}, topoheight {topoheight}, {} peers", status.peers);
+    let summary = format!("{url}: {version}, topoheight {topoheight}, {} peers", status.peers);
     let behind = status.best_topoheight.map_or(0, |best| best.saturating_sub(topoheight));
     let peers_needed = config.sections.daemon.peers_needed(network);
     let mut findings = vec![if behind > BEHIND_MAX {
-        let seen = format!("{seen}, {behind} blocks behind its peers");
-        Finding::problem("daemon", seen, "wait for the daemon to sync, or check its log")
+        let summary = format!("{summary}, {behind} blocks behind its peers");
+        Finding::problem("daemon", summary, "wait for the daemon to sync, or check its log")
     } else if !peers_needed.are_met_by(&status) {
         let advice = "upgrade the daemon if the network has forked, allow it to reach peers (port \
                       2125), or set daemon.peers_needed = false if it is meant to run without \
                       peers";
-        Finding::problem("daemon", format!("{seen}: it may be on a dead chain"), advice)
+        Finding::problem("daemon", format!("{summary}: it may be on a dead chain"), advice)
     } else if let Some(pruned) = info.pruned_topoheight {
-        let seen = format!("{seen}, pruned up to {pruned}");
+        let summary = format!("{summary}, pruned up to {pruned}");
         let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
-        Finding::warning("daemon", seen, advice)
+        Finding::warning("daemon", summary, advice)
     } else {
-        Finding::fine("daemon", seen)
+        Finding::fine("daemon", summary)
     }];
     if let Err(error) = client.template(address).await {
-        let seen = format!("cannot get a block template from {url}: {}", chain_of(error));
+        let summary = format!("cannot get a block template from {url}: {}", error_chain(error));
         let advice = "enable the daemon's getwork server, and wait for the daemon to sync";
-        findings.push(Finding::problem("daemon", seen, advice));
+        findings.push(Finding::problem("daemon", summary, advice));
     }
     let newest = client.block(info.top_block_hash).await?;
     let tip = newest.map(|block| Tip { block_ms: block.timestamp_ms, topoheight });
@@ -125,24 +125,24 @@ async fn daemon(
 }
 
 /// Checks the host's clock against the newest block.
-fn clock(block_ms: u64, now_ms: u64) -> Finding {
+fn check_clock(block_ms: u64, now_ms: u64) -> Finding {
     let advice = "synchronize the system clock (systemd-timesyncd or chrony)";
     let (ahead_ms, age_ms) = (block_ms.saturating_sub(now_ms), now_ms.saturating_sub(block_ms));
     if ahead_ms > CLOCK_AHEAD_MAX_MS {
         let ahead = duration(ahead_ms);
-        let seen = format!("the latest block's timestamp is {ahead} ahead of this host's clock");
-        return Finding::problem("clock", seen, advice);
+        let summary = format!("the latest block's timestamp is {ahead} ahead of this host's clock");
+        return Finding::problem("clock", summary, advice);
     }
-    let seen = format!("the latest block is {} old", duration(age_ms));
+    let summary = format!("the latest block is {} old", duration(age_ms));
     if age_ms > BLOCK_AGE_MAX_MS {
         let advice = "either the system clock is ahead or the chain has stalled; check the clock \
                       with `date`";
-        return Finding::warning("clock", seen, advice);
+        return Finding::warning("clock", summary, advice);
     }
-    Finding::fine("clock", seen)
+    Finding::fine("clock", summary)
 }
 
-async fn wallet(
+async fn check_wallet(
     config: &CoinConfig,
     network: Network,
     section: &WalletSection,
@@ -154,14 +154,14 @@ async fn wallet(
     let client = WalletClient::new(&section.url, username, password, network, timeout)?;
     let address = client.address().await?;
     if address != config.sections.pool.address {
-        let seen = format!(
+        let summary = format!(
             "the wallet at {} has address {address}, which does not match pool.address",
             section.url
         );
         let advice = "open the pool's wallet, or restore it from its seed \
                       (docs/setup/single-node.md); \
                       to use another wallet, see `raftpool pool move-wallet --help`";
-        return Ok(Finding::problem("wallet", seen, advice));
+        return Ok(Finding::problem("wallet", summary, advice));
     }
     if !client.is_online().await? {
         let advice = "start the wallet's daemon; a running node then reconnects the wallet to one \
@@ -171,17 +171,17 @@ async fn wallet(
     }
     let currency = config.kind.coin().params.currency;
     let balance = currency.amount(client.balance_atomic().await?).fixed();
-    let seen = format!("{}: {balance} {}", section.url, currency.symbol());
-    let followed = client.topoheight().await?;
-    let behind = newest.map_or(0, |tip| tip.topoheight.saturating_sub(followed));
+    let summary = format!("{}: {balance} {}", section.url, currency.symbol());
+    let scanned = client.topoheight().await?;
+    let behind = newest.map_or(0, |tip| tip.topoheight.saturating_sub(scanned));
     Ok(match behind > BEHIND_MAX {
         true => Finding::warning(
             "wallet",
-            format!("{seen}, as of {behind} blocks ago"),
+            format!("{summary}, as of {behind} blocks ago"),
             "wait for the wallet to sync; until then it sends no payouts and its balance is out \
              of date",
         ),
-        false => Finding::fine("wallet", seen),
+        false => Finding::fine("wallet", summary),
     })
 }
 
@@ -191,11 +191,11 @@ mod tests {
     use crate::doctor::Severity;
 
     #[test]
-    fn the_clock_is_judged_by_the_newest_block() {
+    fn clock_is_checked_against_newest_block() {
         let now = 1_000_000;
-        assert_eq!(clock(now - 5_000, now).severity, Severity::Fine);
-        assert_eq!(clock(now + 1_000, now).severity, Severity::Fine);
-        assert_eq!(clock(now - 200_000, now).severity, Severity::Warning);
-        assert_eq!(clock(now + 3_000, now).severity, Severity::Problem);
+        assert_eq!(check_clock(now - 5_000, now).severity, Severity::Fine);
+        assert_eq!(check_clock(now + 1_000, now).severity, Severity::Fine);
+        assert_eq!(check_clock(now - 200_000, now).severity, Severity::Warning);
+        assert_eq!(check_clock(now + 3_000, now).severity, Severity::Problem);
     }
 }

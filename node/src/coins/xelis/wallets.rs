@@ -14,6 +14,6 @@ pub(in crate::coins) use server::WalletServer;
 
 use raftpool_proto::node::WalletTransfer;
 
-fn on_wire(address: &str, amount_atomic: u64) -> WalletTransfer {
+fn wire_transfer(address: &str, amount_atomic: u64) -> WalletTransfer {
     WalletTransfer { address: address.to_owned(), amount_atomic }
 }

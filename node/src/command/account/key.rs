@@ -11,11 +11,11 @@ use raftpool_secrets::Keyring;
 
 use crate::admin_client::AdminClient;
 use crate::config::Config;
-use crate::files::{self, PRIVATE, WholeFile};
+use crate::files::{self, AtomicFile, PRIVATE};
+use crate::formatting::pluralize;
 use crate::system::user_name;
-use crate::words::counted;
 
-const HEAD: &str = "# Raftpool account keys. The first key encrypts; all keys decrypt.";
+const HEADER: &str = "# Raftpool account keys. The first key encrypts; all keys decrypt.";
 
 /// Which file.
 #[derive(Debug, Args)]
@@ -35,7 +35,7 @@ pub(crate) struct ResealArgs {
 }
 
 pub(super) async fn reseal(args: &ResealArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let (mut after, mut resealed) = (None, 0);
     loop {
         let author = user_name();
@@ -44,7 +44,7 @@ pub(super) async fn reseal(args: &ResealArgs) -> anyhow::Result<()> {
         resealed += step.resealed;
         after = step.next_after;
         if after.is_none() {
-            println!("re-encrypted {} with key {}", counted(resealed, "value"), step.key_id);
+            println!("re-encrypted {} with key {}", pluralize(resealed, "value"), step.key_id);
             ensure!(
                 step.left == 0,
                 "some values are still encrypted with another key ({} left): check that every node \
@@ -61,7 +61,7 @@ pub(super) async fn reseal(args: &ResealArgs) -> anyhow::Result<()> {
 pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<()> {
     let file = args.file.display();
     if args.add {
-        add(&args.file).with_context(|| format!("cannot add a key to {file}"))?;
+        add_key(&args.file).with_context(|| format!("cannot add a key to {file}"))?;
         println!("Appended a new key to {file}. Next steps:");
         println!(
             "- copy the file to every node and restart the nodes, so that all of them can decrypt \
@@ -74,7 +74,7 @@ pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<()> {
         println!("- run `raftpool account reencrypt`; you can then remove the other keys");
         return Ok(());
     }
-    make_key_file(&args.file)?;
+    create_key_file(&args.file)?;
     println!("Created {file}. Next steps:");
     println!("- copy it to every node and set `key_file` in [accounts] to its path");
     println!(
@@ -85,23 +85,23 @@ pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<()> {
 }
 
 /// Creates a key file with one new key, readable only by its owner.
-pub(in crate::command) fn make_key_file(file: &Path) -> anyhow::Result<()> {
-    let written = WholeFile::new(file, PRIVATE).and_then(|mut opened| {
-        writeln!(opened, "{HEAD}\n{}", new_line())?;
+pub(in crate::command) fn create_key_file(file: &Path) -> anyhow::Result<()> {
+    let written = AtomicFile::new(file, PRIVATE).and_then(|mut opened| {
+        writeln!(opened, "{HEADER}\n{}", new_key_line())?;
         opened.finish()
     });
     let shown = file.display();
     written.with_context(|| format!("cannot write {shown} (an existing file is never overwritten)"))
 }
 
-fn add(file: &Path) -> anyhow::Result<()> {
-    let text = format!("{}\n{}\n", Config::text_of(file)?.trim_end(), new_line());
+fn add_key(file: &Path) -> anyhow::Result<()> {
+    let text = format!("{}\n{}\n", Config::read_text(file)?.trim_end(), new_key_line());
     Keyring::parse(&text)?;
     Ok(files::write(file, text.as_bytes())?)
 }
 
 /// Generates a key. Its ID is random, so that keys created on different nodes can be distinguished.
-fn new_line() -> String {
+fn new_key_line() -> String {
     Keyring::line(rand::random_range(1..=u32::MAX), &rand::random())
 }
 
@@ -112,20 +112,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_file_is_private_and_never_replaced_and_an_added_key_does_not_seal_yet() {
+    fn key_file_is_private_never_overwritten_and_new_keys_are_appended() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("accounts.key");
         let text = || std::fs::read_to_string(&file).unwrap();
-        make_key_file(&file).unwrap();
+        create_key_file(&file).unwrap();
         let first = text();
-        assert!(make_key_file(&file).is_err());
-        add(&file).unwrap();
+        assert!(create_key_file(&file).is_err());
+        add_key(&file).unwrap();
         assert!(text().starts_with(&first));
         assert_eq!(Keyring::parse(&text()).unwrap().ids().len(), 2);
         assert_eq!(file.metadata().unwrap().mode() & 0o777, PRIVATE);
 
         std::fs::write(&file, "[pool]\n").unwrap();
-        assert!(add(&file).is_err());
+        assert!(add_key(&file).is_err());
         assert_eq!(text(), "[pool]\n");
     }
 }

@@ -6,18 +6,18 @@ use raftpool_api::paths;
 use serde_json::json;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
+use crate::formatting::ago;
 use crate::system::now_ms;
-use crate::words::ago;
 
-const PAGE: u8 = 100;
+const PAGE_SIZE: u8 = 100;
 
 /// Which accounts.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     /// Which node to ask, and how to show the answer
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
     /// List only accounts whose name starts with this text, or that track this address
     #[arg(long, value_name = "TEXT", value_parser = crate::arguments::name)]
     search: Option<String>,
@@ -27,7 +27,7 @@ pub(crate) struct ListArgs {
 }
 
 pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<()> {
-    let rows = all(args).await?;
+    let rows = fetch_all(args).await?;
     match args.look.output {
         OutputFormat::Json => println!("{:#}", json!({ "items": rows })),
         OutputFormat::Text if rows.is_empty() => println!("no accounts"),
@@ -36,21 +36,21 @@ pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
-    let client = AdminClient::of(&args.look.config)?;
+async fn fetch_all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
+    let client = AdminClient::from_config_file(&args.look.config)?;
     let (mut rows, mut after) = (Vec::new(), None::<String>);
     loop {
-        let mut question = paths::USERS.with("limit", PAGE);
+        let mut request = paths::USERS.with("limit", PAGE_SIZE);
         for (name, value) in [
             ("search", args.search.as_deref()),
             ("operators", args.operators.then_some("1")),
             ("after", after.as_deref()),
         ] {
             if let Some(value) = value {
-                question = question.with(name, value);
+                request = request.with(name, value);
             }
         }
-        let page = client.get(question).await?.value.users;
+        let page = client.get(request).await?.value.users;
         rows.extend(page.items);
         after = page.next_after;
         if after.is_none() {
@@ -61,8 +61,8 @@ async fn all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
 
 fn print_table(rows: &[UserRow], now_ms: u64) {
     let width = rows.iter().map(|row| row.name.len()).fold(4, usize::max);
-    let print = |[name, role, state, factor, made]: [&str; 5]| {
-        println!("{name:<width$}  {role:<7}  {state:<9}  {factor:<3}  {made}");
+    let print = |[name, role, state, factor, created]: [&str; 5]| {
+        println!("{name:<width$}  {role:<7}  {state:<9}  {factor:<3}  {created}");
     };
     print(["NAME", "ROLE", "STATE", "2FA", "CREATED"]);
     for row in rows {

@@ -53,7 +53,7 @@ impl Source {
         let backup =
             backup.with_context(|| format!("cannot find {} in {storage}", name.display()))?;
         let directory: &Path = &section(config)?.directory;
-        let scratch = scratch_near(directory)?;
+        let scratch = create_download_dir(directory)?;
         let path = scratch.path().join(&backup.name);
         let recorded = remote_checks(directory, config.raw.node.id, now_ms());
         let none = Checks::default();
@@ -62,7 +62,7 @@ impl Source {
         // A `StoreError` occurs only when a file fails verification.
         let is_damage = |error: &anyhow::Error| error.is::<StoreError>();
         let has_damage = match &downloaded {
-            Ok(downloaded) => downloaded.damage.iter().any(is_damage),
+            Ok(downloaded) => downloaded.corrupt_files.iter().any(is_damage),
             Err(error) => is_damage(error),
         };
         if has_damage {
@@ -72,7 +72,7 @@ impl Source {
         Ok(Self {
             path,
             skipped: downloaded.skipped,
-            damage: downloaded.damage,
+            damage: downloaded.corrupt_files,
             _scratch: Some(scratch),
         })
     }
@@ -81,7 +81,7 @@ impl Source {
 /// Creates a private temporary directory on the backup volume, which has room for a backup, falling
 /// back to the system's temporary directory. Does not create the backup directory, because the node
 /// must own it.
-fn scratch_near(directory: &Path) -> anyhow::Result<TempDir> {
+fn create_download_dir(directory: &Path) -> anyhow::Result<TempDir> {
     let create = |parent: &Path| {
         tempfile::Builder::new()
             .prefix(".downloading-")

@@ -9,9 +9,9 @@ use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{duration, pluralize};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
-use crate::words::{counted, duration};
 
 /// Which stray block, and how it was found.
 #[derive(Debug, Args)]
@@ -39,14 +39,14 @@ pub(crate) struct DistributeArgs {
 }
 
 pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
-    let mut question = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
+    let mut query = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {
-        question = question.with("miner", miner);
+        query = query.with("miner", miner);
     }
-    print!("{}", preview(&client.get(question).await?.value, coin));
+    print!("{}", preview(&client.get(query).await?.value, coin));
     let Some(reason) = args.reason.clone().filter(|_| args.apply) else {
         println!("nothing was changed; to distribute the block, add --apply --reason TEXT");
         return Ok(());
@@ -70,7 +70,7 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
         coin.amount(plan.amount_atomic),
         plan.scheme,
         coin.amount(plan.credited_atomic),
-        counted(plan.miners, "miner")
+        pluralize(plan.miners, "miner")
     );
     // Writing to a string cannot fail.
     if let Some(at_ms) = plan.weights_at_ms {

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use raftpool_raft::{CertificateAuthority, CertificateTerms};
+use raftpool_raft::{CertificateAuthority, CertificateOptions};
 use raftpool_store::stored_identity;
 
 use crate::config::{Config, environment};
+use crate::formatting::pluralize;
 use crate::system::now_ms;
-use crate::words::counted;
 
 /// The certificate authority (CA) that signs the certificates of one cluster's nodes.
 #[derive(Debug, Subcommand)]
@@ -44,15 +44,15 @@ pub(crate) struct IssueArgs {
     #[arg(long, value_name = "NAME")]
     dns: Vec<String>,
     /// Validity period in days
-    #[arg(long, value_name = "DAYS", default_value_t = CertificateTerms::DAYS,
-        value_parser = clap::value_parser!(u32).range(1..=i64::from(CertificateTerms::DAYS_MAX)))]
+    #[arg(long, value_name = "DAYS", default_value_t = CertificateOptions::DAYS,
+        value_parser = clap::value_parser!(u32).range(1..=i64::from(CertificateOptions::DAYS_MAX)))]
     days: u32,
     /// Also write ca.key, so that this node can renew all certificates automatically
     #[arg(long, alias = "with-authority")]
     with_ca: bool,
 }
 
-pub(super) fn make_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
+pub(super) fn create_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
     let AuthorityCommand::Init { directory, node } = command;
     let cluster_id = match node {
         None => rand::random(),
@@ -75,7 +75,7 @@ pub(super) fn make_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
 
 pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
     let authority = CertificateAuthority::load(&args.ca)?;
-    let terms = CertificateTerms { dns_names: args.dns.clone(), days: args.days };
+    let terms = CertificateOptions { dns_names: args.dns.clone(), days: args.days };
     authority.issue_with(&args.out, args.node.into(), &terms, now_ms())?;
     if args.with_ca {
         authority.share_key(&args.out)?;
@@ -85,7 +85,7 @@ pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
         args.node,
         hex::encode(authority.cluster_id()),
         args.out.display(),
-        counted(args.days, "day")
+        pluralize(args.days, "day")
     );
     Ok(())
 }

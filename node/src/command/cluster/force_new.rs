@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use raftpool_store::found_anew;
+use raftpool_store::bootstrap_new_cluster;
 
 use crate::config::{Config, environment};
 use crate::recovery::{
-    founding, identity_of, new_identity, options, tell_what_comes_next, write_as_owner,
+    bootstrap, identity_of, new_identity, print_next_steps, store_options, write_as_owner,
 };
 
 /// What a cluster is founded anew with.
@@ -45,10 +45,10 @@ pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
     );
     write_as_owner(directory)?;
     let identity = new_identity(&config, &old_cluster)?;
-    let founding =
-        founding(&config, &format!("recovered after cluster {old_cluster} lost its quorum"));
-    found_anew(&options(directory, identity), &founding, old.cluster_id)?;
+    let membership =
+        bootstrap(&config, &format!("recovered after cluster {old_cluster} lost its quorum"));
+    bootstrap_new_cluster(&store_options(directory, identity), &membership, old.cluster_id)?;
     println!("node {} is the only member of a new cluster", identity.node_id);
-    tell_what_comes_next(&config, identity);
+    print_next_steps(&config, identity);
     Ok(())
 }

@@ -156,7 +156,7 @@ pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
 
 /// Requests a change, retrying until it has been applied.
 async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
-    let client = AdminClient::of(config_file)?;
-    let tell = |text: &str| println!("{text}");
-    client.change_members(change, tell).await
+    let client = AdminClient::from_config_file(config_file)?;
+    let report = |text: &str| println!("{text}");
+    client.change_members(change, report).await
 }

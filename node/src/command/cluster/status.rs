@@ -5,16 +5,16 @@ use std::fmt::Write;
 use std::process::ExitCode;
 
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
-use raftpool_api::dto::names::{DrainPhase, Role};
+use raftpool_api::dto::enums::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
 use raftpool_api::paths;
 use serde::Serialize;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
 use crate::disk::forecast_text;
+use crate::formatting;
 use crate::node::EXPIRED_FAULT;
-use crate::words;
 
 const COLUMNS: [&str; 13] = [
     "NODE",
@@ -48,8 +48,8 @@ struct Report<'a> {
     coins: OtherCoins,
 }
 
-pub(super) async fn status(args: &LookArgs) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn status(args: &QueryArgs) -> anyhow::Result<ExitCode> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let status = &client.get(paths::CLUSTER).await?;
     let coins = other_coins(&client).await?;
     if args.output == OutputFormat::Json {
@@ -87,33 +87,33 @@ fn coin_table(coins: &OtherCoins) -> String {
             [name.clone(), id, serving.to_owned(), daemon, miners, shares]
         }));
     }
-    format!("\n{}", words::table(&rows))
+    format!("\n{}", formatting::table(&rows))
 }
 
-pub(super) async fn check(args: &LookArgs) -> anyhow::Result<ExitCode> {
-    let status = AdminClient::of(&args.config)?.get(paths::CLUSTER).await?;
-    let (table, is_each_safe) = restart_table(&status);
+pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
+    let status = AdminClient::from_config_file(&args.config)?.get(paths::CLUSTER).await?;
+    let (table, all_safe) = stop_blockers(&status);
     if args.output == OutputFormat::Json {
         let nodes: serde_json::Map<_, _> =
-            table.iter().map(|(id, obstacle)| (id.to_string(), obstacle.clone().into())).collect();
-        let answer = serde_json::json!({
+            table.iter().map(|(id, blocker)| (id.to_string(), blocker.clone().into())).collect();
+        let output = serde_json::json!({
             "health": status.health,
             "problems": status.problems,
             "obstacles_to_stopping": nodes,
         });
-        println!("{answer:#}");
+        println!("{output:#}");
     } else {
-        for (id, obstacle) in &table {
-            match obstacle {
+        for (id, blocker) in &table {
+            match blocker {
                 None => println!("node {id}  can be stopped"),
-                Some(obstacle) => println!("node {id}  must not be stopped: {obstacle}"),
+                Some(blocker) => println!("node {id}  must not be stopped: {blocker}"),
             }
         }
         for problem in &status.problems {
             println!("problem: {problem}");
         }
     }
-    Ok(match (status.health, is_each_safe) {
+    Ok(match (status.health, all_safe) {
         (Health::Healthy, true) => ExitCode::SUCCESS,
         (Health::NoQuorum, _) => ExitCode::from(2),
         _ => ExitCode::from(1),
@@ -134,7 +134,7 @@ fn node_table(status: &ClusterStatus) -> String {
     rows.extend(status.nodes.iter().map(row));
     let mut text = String::new();
     if !status.nodes.is_empty() {
-        text.push_str(&words::table(&rows));
+        text.push_str(&formatting::table(&rows));
     }
     let health = match status.health {
         Health::Healthy => "healthy",
@@ -151,12 +151,14 @@ fn node_table(status: &ClusterStatus) -> String {
         "cluster {} is {health}; {leader} (reported by node {}); next available node ID: {}",
         status.cluster_id, status.node_id, status.next_node_id
     );
-    if let Some(line) = versions(status) {
+    if let Some(line) = upgrade_status(status) {
         let _ = writeln!(text, "{line}");
     }
     for node in &status.nodes {
-        let vitals = node.vitals.iter();
-        for (disk, left_ms) in vitals.flat_map(|vitals| vitals.gauges.disks_full_in_ms()) {
+        let health_reports = node.vitals.iter();
+        for (disk, left_ms) in
+            health_reports.flat_map(|health_reports| health_reports.gauges.disks_full_in_ms())
+        {
             let _ = writeln!(text, "node {}: {}", node.id, forecast_text(disk, left_ms));
         }
     }
@@ -175,12 +177,12 @@ fn node_table(status: &ClusterStatus) -> String {
 
 /// Describes the command version in use and the step needed to finalize a newer one. Returns `None`
 /// if no upgrade is pending or the versions are unknown.
-fn versions(status: &ClusterStatus) -> Option<String> {
+fn upgrade_status(status: &ClusterStatus) -> Option<String> {
     let finalized = status.finalized_version?;
     let known = status.nodes.iter().filter_map(|node| node.command_version);
     let newest = known.max().filter(|newest| *newest > finalized)?;
-    let lacks = |node: &&ClusterNode| node.command_version.is_none_or(|known| known < newest);
-    let older: Vec<_> = status.nodes.iter().filter(lacks).collect();
+    let is_outdated = |node: &&ClusterNode| node.command_version.is_none_or(|known| known < newest);
+    let older: Vec<_> = status.nodes.iter().filter(is_outdated).collect();
     let older: Vec<_> = older.iter().map(|node| node.id.to_string()).collect();
     let wait = match older.is_empty() {
         true => "all nodes support it; run `raftpool cluster finalize` to enable it".to_owned(),
@@ -199,8 +201,8 @@ fn row(node: &ClusterNode) -> [String; 13] {
     let role = match (node.is_voter, is_served) {
         _ if node.drain_phase.is_some() => {
             let is_drained = node.drain_phase == Some(DrainPhase::Drained.into());
-            let word = if is_drained { "drained" } else { "draining" };
-            format!("{} ({word})", node.role)
+            let phase = if is_drained { "drained" } else { "draining" };
+            format!("{} ({phase})", node.role)
         }
         (_, false) => format!("{} (waiting)", node.role),
         (false, true) if node.role != Role::Learner => format!("{} (learner)", node.role),
@@ -230,9 +232,9 @@ fn mebibytes(bytes: u64) -> String {
 
 /// Returns, for each node, the reason why it must not be stopped now, if any, and whether every
 /// node is safe to stop.
-fn restart_table(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
+fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
     let voters = status.nodes.iter().filter(|node| node.is_voter).count();
-    let obstacle = |node: &ClusterNode| {
+    let blocker = |node: &ClusterNode| {
         if !node.is_voter || !node.reachable {
             return None;
         }
@@ -260,9 +262,9 @@ fn restart_table(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
             format!("only {others} of {voters} voters would remain reachable and up to date")
         })
     };
-    let table: Vec<_> = status.nodes.iter().map(|node| (node.id, obstacle(node))).collect();
-    let is_each_safe = table.iter().all(|(_, obstacle)| obstacle.is_none());
-    (table, is_each_safe)
+    let table: Vec<_> = status.nodes.iter().map(|node| (node.id, blocker(node))).collect();
+    let all_safe = table.iter().all(|(_, blocker)| blocker.is_none());
+    (table, all_safe)
 }
 
 #[cfg(test)]
@@ -293,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn table_shows_every_node_and_what_is_wrong() {
+    fn table_shows_all_nodes_and_problems() {
         assert_eq!(
             node_table(&status()),
             "NODE  ADDRESS      VERSION  COMMANDS  ROLE         TERM  APPLIED  LAG  DIGEST@INDEX  DATABASE  DAEMON  MINERS  SHARES/S\n\
@@ -306,10 +308,10 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_is_not_finalized_is_told_with_what_it_waits_for() {
+    fn unfinalized_version_is_reported_with_next_step() {
         let mut status = status();
         status.finalized_version = Some(2);
-        assert_eq!(versions(&status), None);
+        assert_eq!(upgrade_status(&status), None);
         status.finalized_version = Some(1);
         let text = node_table(&status);
         assert!(text.contains("version 2 is not finalized: node 3 must be"), "{text}");
@@ -319,29 +321,29 @@ mod tests {
     }
 
     #[test]
-    fn while_a_node_drains_no_other_must_be_stopped() {
+    fn draining_node_blocks_stopping_other_nodes() {
         let mut status = status();
         status.nodes[2].reachable = true;
         status.nodes[2].lag = Some(0);
         status.nodes[0].drain_phase = Some("leaving".into());
-        let (table, _) = restart_table(&status);
+        let (table, _) = stop_blockers(&status);
         assert_eq!(table[0], (1, None));
-        let obstacle = table[1].1.clone().unwrap();
-        assert!(obstacle.contains("node 1 is draining"), "{obstacle}");
+        let blocker = table[1].1.clone().unwrap();
+        assert!(blocker.contains("node 1 is draining"), "{blocker}");
         let text = node_table(&status);
         assert!(text.contains("leader (draining)"), "{text}");
     }
 
     #[test]
-    fn a_node_that_the_majority_needs_must_not_be_stopped() {
-        let (table, is_each_safe) = restart_table(&status());
-        assert!(!is_each_safe);
+    fn node_needed_for_quorum_must_not_be_stopped() {
+        let (table, all_safe) = stop_blockers(&status());
+        assert!(!all_safe);
         assert!(table[0].1.is_some() && table[1].1.is_some());
         assert_eq!(table[2], (3, None), "it is stopped already");
     }
 
     #[test]
-    fn only_a_pool_with_several_coins_has_a_table_of_coins() {
+    fn coin_table_is_shown_only_with_multiple_coins() {
         assert_eq!(coin_table(&OtherCoins::new()), "");
         let text = coin_table(&OtherCoins::from([("monero".into(), status().nodes)]));
         let expected = "\nCOIN    NODE  SERVING  DAEMON  MINERS  SHARES/S\n\

@@ -16,7 +16,7 @@ use tokio::sync::broadcast::Receiver;
 use super::mailbox::{Email, Mailbox};
 use super::miners::NAMED_MINERS;
 use super::new_password;
-use crate::files::WholeFile;
+use crate::files::AtomicFile;
 
 const NAME: &str = "demo";
 const EMAIL: &str = "demo@example.org";
@@ -43,7 +43,7 @@ pub(super) struct SampleAccount {
 /// An error response of the API.
 #[derive(Debug, thiserror::Error)]
 #[error("{path} returned {status}: {detail}")]
-struct Rejected {
+struct ErrorResponse {
     path: String,
     status: StatusCode,
     detail: String,
@@ -104,7 +104,7 @@ impl SampleAccount {
     }
 
     fn store(&self, file: &Path) -> anyhow::Result<()> {
-        let mut written = WholeFile::private(file)?;
+        let mut written = AtomicFile::private(file)?;
         written.write_all(&serde_json::to_vec(self)?)?;
         written.finish()?;
         Ok(())
@@ -225,7 +225,7 @@ impl Client {
         if status.is_success() {
             return Ok(body);
         }
-        let rejected = Rejected {
+        let rejected = ErrorResponse {
             path: path.to_owned(),
             status,
             detail: body["detail"].as_str().unwrap_or_default().to_owned(),
@@ -258,7 +258,7 @@ fn is_code(word: &str) -> bool {
 }
 
 fn status_of(error: &anyhow::Error) -> Option<StatusCode> {
-    let rejected = error.downcast_ref::<Rejected>()?;
+    let rejected = error.downcast_ref::<ErrorResponse>()?;
     Some(rejected.status)
 }
 

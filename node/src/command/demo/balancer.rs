@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn connections_stay_with_a_node_until_it_fails_and_then_reach_the_next() {
+    async fn connections_stick_to_one_node_until_it_fails() {
         let reserve = |_| SocketAddr::from((Ipv4Addr::LOCALHOST, reserve_port(0).unwrap()));
         let nodes: Vec<SocketAddr> = (0..3).map(reserve).collect();
         let port = start(0, nodes.clone()).await.unwrap();
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn another_port_is_used_when_the_preferred_one_is_taken() {
+    async fn falls_back_to_free_port_if_preferred_port_is_taken() {
         let taken = start(0, Vec::new()).await.unwrap();
         assert_ne!(start(taken, Vec::new()).await.unwrap(), taken);
     }

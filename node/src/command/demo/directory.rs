@@ -10,12 +10,12 @@ use super::miners::SAMPLE_WORKERS;
 use super::network::NODES;
 
 /// Marker file whose presence means that the paths listed below belong to the demo.
-const MARK: &str = ".raftpool-demo";
-const MARK_TEXT: &str =
+const MARKER: &str = ".raftpool-demo";
+const MARKER_TEXT: &str =
     "`raftpool demo --fresh` removes only the files that the demo created here.\n";
 /// First line of the generated configuration files. It identifies directories from earlier
 /// releases, which have no marker file.
-pub(super) const CONFIGURATION_HEAD: &str = "# Written by `raftpool demo`.";
+pub(super) const CONFIGURATION_HEADER: &str = "# Written by `raftpool demo`.";
 
 /// Top-level files and directories, excluding the logs.
 const NAMES: [&str; 15] = [
@@ -42,10 +42,10 @@ const NODE_NAMES: [&str; 4] = ["addresses.json", "certificates", "data", "raftpo
 ///
 /// Fails if it contains an unrelated file that the demo would use or overwrite.
 pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
-    if is_ours(directory) {
+    if is_demo_directory(directory) {
         return Ok(());
     }
-    let foreign = made(directory).into_iter().find(|path| path.exists());
+    let foreign = managed_paths(directory).into_iter().find(|path| path.exists());
     ensure!(
         foreign.is_none(),
         "{} was not created by the demo and would be overwritten: choose another --directory",
@@ -53,25 +53,25 @@ pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
     );
     fs::create_dir_all(directory)
         .with_context(|| format!("cannot create {}", directory.display()))?;
-    let mark = directory.join(MARK);
-    crate::files::write(&mark, MARK_TEXT.as_bytes())
-        .with_context(|| format!("cannot write {}", mark.display()))
+    let marker = directory.join(MARKER);
+    crate::files::write(&marker, MARKER_TEXT.as_bytes())
+        .with_context(|| format!("cannot write {}", marker.display()))
 }
 
 /// Returns whether an earlier run created this file or directory.
 pub(super) fn has(directory: &Path, name: &str) -> bool {
-    is_ours(directory) && directory.join(name).exists()
+    is_demo_directory(directory) && directory.join(name).exists()
 }
 
 /// Removes the files of earlier runs, and the directory itself if it is then empty.
 pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
-    if !is_ours(directory) {
+    if !is_demo_directory(directory) {
         return Ok(());
     }
     let nodes = NODES.map(|node| directory.join(format!("node-{node}")));
     let nodes = nodes.iter().map(PathBuf::as_path);
-    let mark = directory.join(MARK);
-    for path in made(directory).iter().chain([&mark]) {
+    let marker = directory.join(MARKER);
+    for path in managed_paths(directory).iter().chain([&marker]) {
         let removed = match path.symlink_metadata() {
             Ok(found) if found.is_dir() => fs::remove_dir_all(path),
             Ok(_) => fs::remove_file(path),
@@ -82,7 +82,7 @@ pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
     }
     for emptied in nodes.chain([directory]) {
         match fs::remove_dir(emptied) {
-            Err(error) if !is_left(error.kind()) => {
+            Err(error) if !is_harmless(error.kind()) => {
                 return Err(error).with_context(|| format!("cannot remove {}", emptied.display()));
             }
             _ => {}
@@ -93,32 +93,32 @@ pub(super) fn clear(directory: &Path) -> anyhow::Result<()> {
 
 /// Returns whether a failure to remove a directory can be ignored: it contains unrelated files, is
 /// the current directory (`.`), or does not exist.
-fn is_left(reason: ErrorKind) -> bool {
+fn is_harmless(reason: ErrorKind) -> bool {
     matches!(reason, ErrorKind::DirectoryNotEmpty | ErrorKind::InvalidInput | ErrorKind::NotFound)
 }
 
-fn is_ours(directory: &Path) -> bool {
+fn is_demo_directory(directory: &Path) -> bool {
     let configuration = directory.join("node-1").join("raftpool.toml");
-    let is_from_before = || {
+    let is_legacy = || {
         let text = fs::read_to_string(configuration);
-        text.is_ok_and(|text| text.starts_with(CONFIGURATION_HEAD))
+        text.is_ok_and(|text| text.starts_with(CONFIGURATION_HEADER))
     };
-    directory.join(MARK).exists() || is_from_before()
+    directory.join(MARKER).exists() || is_legacy()
 }
 
 /// Returns every path that the demo may create, whether or not it exists.
-fn made(directory: &Path) -> Vec<PathBuf> {
+fn managed_paths(directory: &Path) -> Vec<PathBuf> {
     let nodes = NODES.map(|node| format!("node-{node}"));
     let logs = nodes.iter().map(String::as_str);
     // The sample workers include those of a pool without history.
     let logs = logs.chain(SAMPLE_WORKERS.iter().map(|worker| worker.name));
     let logs = logs.map(|name| directory.join(format!("{name}.log")));
-    let of_nodes = nodes.iter().flat_map(|node| {
+    let node_paths = nodes.iter().flat_map(|node| {
         let node = directory.join(node);
         NODE_NAMES.map(|name| node.join(name))
     });
     let own = NAMES.iter().map(|name| directory.join(name));
-    own.chain(logs).chain(of_nodes).collect()
+    own.chain(logs).chain(node_paths).collect()
 }
 
 #[cfg(test)]
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fresh_demo_removes_what_the_demo_made_and_nothing_else() {
+    fn clear_removes_only_demo_files() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("mine");
         let own = [directory.join("notes.txt"), directory.join("node-2/notes.txt")];
@@ -139,13 +139,13 @@ mod tests {
         clear(&directory).unwrap();
         claim(&directory).unwrap();
         write(&directory.join("node-1/data/state/CURRENT"));
-        for path in made(&directory).iter().filter(|path| !path.exists()) {
+        for path in managed_paths(&directory).iter().filter(|path| !path.exists()) {
             write(path);
         }
         clear(&directory).unwrap();
         assert!(own.iter().all(|path| path.exists()));
-        let left = fs::read_dir(&directory).unwrap().count();
-        assert_eq!(left, 2, "the notes and the folder of node 2");
+        let remaining = fs::read_dir(&directory).unwrap().count();
+        assert_eq!(remaining, 2, "the notes and the folder of node 2");
 
         own.iter().for_each(|path| fs::remove_file(path).unwrap());
         fs::remove_dir(directory.join("node-2")).unwrap();
@@ -156,23 +156,23 @@ mod tests {
     }
 
     #[test]
-    fn somebody_elses_authority_and_password_are_neither_used_nor_removed() {
+    fn foreign_files_are_neither_used_nor_removed() {
         for name in ["authority/ca.key", "wallet-password", "node-1/raftpool.toml"] {
             let directory = tempfile::tempdir().unwrap();
             write(&directory.path().join(name));
             clear(directory.path()).unwrap();
-            let refused = claim(directory.path()).unwrap_err().to_string();
-            assert!(refused.contains("was not created by the demo"), "{refused}");
+            let error = claim(directory.path()).unwrap_err().to_string();
+            assert!(error.contains("was not created by the demo"), "{error}");
             assert!(directory.path().join(name).exists(), "{name}");
         }
     }
 
     #[test]
-    fn a_directory_from_before_there_was_a_mark_is_known_by_its_configurations() {
+    fn directory_without_marker_is_recognized_by_config_header() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("node-1/raftpool.toml");
         write(&file);
-        fs::write(&file, format!("{CONFIGURATION_HEAD}\n[pool]\n")).unwrap();
+        fs::write(&file, format!("{CONFIGURATION_HEADER}\n[pool]\n")).unwrap();
         claim(directory.path()).unwrap();
         clear(directory.path()).unwrap();
         assert!(!file.exists());

@@ -1,6 +1,6 @@
 //! Fits the demo's screen into a terminal.
 
-use crate::words::plain;
+use crate::formatting::sanitize;
 
 /// Limits the events on a tall terminal, where they would otherwise dominate the screen.
 pub(super) const EVENT_ROWS_MAX: usize = 12;
@@ -16,7 +16,7 @@ impl Size {
     pub(super) const STANDARD: Self = Self { columns: 80, rows: 24 };
 
     /// Returns the size of the terminal on standard output, or 80x24 if it reports none.
-    pub(super) fn of_terminal() -> Self {
+    pub(super) fn from_terminal() -> Self {
         match rustix::termios::tcgetwinsize(std::io::stdout()) {
             Ok(size) if size.ws_col > 1 && size.ws_row > 1 => {
                 Self { columns: size.ws_col.into(), rows: size.ws_row.into() }
@@ -27,7 +27,7 @@ impl Size {
 
     /// Returns an upper bound on the rows that a line occupies. Wrapping is left to the terminal,
     /// so that long links stay intact.
-    fn rows_of(self, line: &str) -> usize {
+    fn rows_needed(self, line: &str) -> usize {
         let visible = without_styles(line);
         if visible.is_ascii() {
             return visible.len().div_ceil(self.columns).max(1);
@@ -72,8 +72,8 @@ pub(super) fn fit(header: Vec<String>, events: &[String], size: Size) -> String 
     // Truncate an event that exceeds the available rows, or it would hide the earlier events too.
     let rows_max = free_rows;
     let newest_first = events.iter().rev().map(|event| {
-        let mut event = plain(event);
-        while size.rows_of(&event) > rows_max && event.pop().is_some() {}
+        let mut event = sanitize(event);
+        while size.rows_needed(&event) > rows_max && event.pop().is_some() {}
         event
     });
     let newest_first = take_rows(newest_first, &mut free_rows, size);
@@ -83,7 +83,7 @@ pub(super) fn fit(header: Vec<String>, events: &[String], size: Size) -> String 
 
 fn take_rows(lines: impl Iterator<Item = String>, free: &mut usize, size: Size) -> Vec<String> {
     let fitting = lines.take_while(|line| {
-        let left = free.checked_sub(size.rows_of(line));
+        let left = free.checked_sub(size.rows_needed(line));
         *free = left.unwrap_or(0);
         left.is_some()
     });
@@ -102,13 +102,13 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_events_get_the_rows_that_the_header_leaves() {
+    fn newest_events_fill_rows_below_header() {
         assert_eq!(fitted(&["url"], &["1", "2", "3", "4"]), "url\n2\n3\n4\n");
         assert_eq!(fitted(&["1", "2", "3", "4", "5"], &["a"]), "1\n2\n3\n4\n");
     }
 
     #[test]
-    fn wrapped_and_wide_lines_count_with_all_their_rows_and_styles_with_none() {
+    fn row_count_includes_wrapping_and_wide_chars_but_not_styles() {
         let url = Style::Cyan.apply("0123456789");
         let expected = format!("{url}\n2\n0123456789a\n");
         assert_eq!(fitted(&[&url], &["1", "2", "0123456789a"]), expected);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_can_neither_overflow_nor_control_the_terminal() {
+    fn events_are_truncated_and_sanitized() {
         let cut = format!("url\n{}\n", "x".repeat(30));
         assert_eq!(fitted(&["url"], &[&"x".repeat(500)]), cut);
         assert_eq!(fitted(&["url"], &["a\nb\x1b[H"]), "url\na b [H\n");

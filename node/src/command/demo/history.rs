@@ -16,7 +16,7 @@ use raftpool_devnet::{Devnet, DevnetConfig, DifficultyRule};
 use raftpool_raft::RaftNode;
 
 use super::miners::Speed;
-use super::network::{Layout, NODES, NodePorts, Shared, write};
+use super::network::{Layout, NODES, NodePorts, SharedConfig, write};
 use crate::config::{Config, environment};
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
@@ -60,7 +60,7 @@ pub(super) async fn create(
         ..DevnetConfig::new(clock.for_devnet(), rand::random())
     };
     let devnet = Devnet::start(network.clone()).await?;
-    let shared = Shared {
+    let shared = SharedConfig {
         network: &DevnetAddresses::of(&devnet),
         site_port: ports[0].api,
         mail_port: None,
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_history_that_was_started_but_not_completed_does_not_count() {
+    fn incomplete_history_counts_as_interrupted() {
         let directory = tempfile::tempdir().unwrap();
         let state = || (was_interrupted(directory.path()), exists(directory.path()));
         assert_eq!(state(), (false, false));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::broadcast;
@@ -118,7 +118,7 @@ impl Email {
         let details = self.text.lines().take(1).chain(link);
         std::iter::once(format!("email to {}: {}", self.to, self.subject))
             .chain(details.map(|detail| format!("  {detail}")))
-            .map(|line| shown(&line).chars().take(LINE_CHARS_MAX).collect())
+            .map(|line| sanitize(&line).chars().take(LINE_CHARS_MAX).collect())
             .collect()
     }
 
@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_email_is_printed_with_its_link_decoded_and_without_the_unsubscribe_link() {
+    fn email_is_decoded_and_unsubscribe_link_is_omitted() {
         let email = Email::parse(
             "To: a@example.org\nSubject: Pool: =?utf-8?b?w6Q=?=\n =?utf-8?b?w7Y=?= offline\n\
              Content-Transfer-Encoding: quoted-printable\n\n\
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn an_email_cannot_send_control_characters_to_the_terminal() {
+    fn email_lines_contain_no_control_characters() {
         let encoded = STANDARD.encode(format!("\x1b[2J\u{9b}{}", "a".repeat(2_000)));
         let email = Email::parse(&format!(
             "To: \x07a\nSubject: =?utf-8?b?{encoded}?=\n\
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn any_email_setting_in_the_environment_replaces_the_mailbox() {
+    fn mail_environment_variables_override_mailbox() {
         let overrides = |variable: &str| is_overridden(&[(variable.into(), "x".into())]);
         assert!(overrides("RAFTPOOL__NOTIFICATIONS__MAIL"));
         assert!(overrides("RAFTPOOL__notices__mail__host"));

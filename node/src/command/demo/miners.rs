@@ -97,7 +97,7 @@ impl Speed {
     }
 
     /// Returns a worker's hashes per second while it is online.
-    pub(super) fn of(self, worker: &Worker) -> f64 {
+    pub(super) fn hashrate(self, worker: &Worker) -> f64 {
         self.hashes_per_second * f64::from(worker.load_percent(self.load)) / 100.0
     }
 }
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sample_workers_have_payable_addresses_and_share_the_load_of_three_miners() {
+    fn sample_workers_are_payable_and_match_load_of_three_miners() {
         for worker in &SAMPLE_WORKERS {
             let address = Address::parse_payee(worker.address, Network::Devnet).unwrap();
             assert_ne!(*address.public_key(), wallet_key(DEFAULT_WALLET_SEED));

@@ -9,10 +9,10 @@ use raftpool_devnet::Dialect;
 use raftpool_raft::CertificateAuthority;
 use serde::{Deserialize, Serialize};
 
-use super::directory::CONFIGURATION_HEAD;
+use super::directory::CONFIGURATION_HEADER;
 use super::monero::DemoMonero;
 use super::{DEFAULT_DIRECTORY, balancer, history};
-use crate::command::account::make_key_file;
+use crate::command::account::create_key_file;
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
 
@@ -65,7 +65,7 @@ pub(super) struct BalancerPorts {
 }
 
 /// Configuration values that are common to all nodes.
-pub(super) struct Shared<'a> {
+pub(super) struct SharedConfig<'a> {
     pub(super) network: &'a DevnetAddresses,
     pub(super) site_port: u16,
     /// `None` if the environment configures email.
@@ -95,7 +95,7 @@ impl Layout {
         write(&directory.join("wallet-password"), "demo\n")?;
         let key_file = directory.join("accounts.key");
         if !key_file.exists() {
-            make_key_file(&key_file)?;
+            create_key_file(&key_file)?;
         }
         Ok(Self { directory })
     }
@@ -160,7 +160,7 @@ impl Layout {
     }
 
     /// Removes the address files of an earlier run, which are stale.
-    pub(super) fn forget_addresses(&self) {
+    pub(super) fn remove_address_files(&self) {
         let _ = std::fs::remove_file(self.network_file());
         for node in NODES {
             let _ = std::fs::remove_file(self.addresses_file(node));
@@ -194,7 +194,7 @@ impl Layout {
     }
 
     /// Creates the CA and the node certificates, unless they exist.
-    pub(super) fn certify(&self) -> anyhow::Result<()> {
+    pub(super) fn create_certificates(&self) -> anyhow::Result<()> {
         let directory = self.directory.join("authority");
         let authority = match directory.exists() {
             true => CertificateAuthority::load(&directory),
@@ -258,7 +258,11 @@ impl Layout {
         Ok(ports)
     }
 
-    pub(super) fn configure(&self, shared: &Shared<'_>, ports: &[NodePorts]) -> anyhow::Result<()> {
+    pub(super) fn configure(
+        &self,
+        shared: &SharedConfig<'_>,
+        ports: &[NodePorts],
+    ) -> anyhow::Result<()> {
         for (position, (node, ports)) in NODES.into_iter().zip(ports).enumerate() {
             let mut text = configuration(shared, node, ports);
             text.extend(shared.monero.map(|monero| monero.sections(position)));
@@ -291,11 +295,11 @@ from = "pool@example.org"
     )
 }
 
-fn configuration(shared: &Shared<'_>, node: u64, ports: &NodePorts) -> String {
-    let (daemon, wallet) = shared.network.of_node(node);
+fn configuration(shared: &SharedConfig<'_>, node: u64, ports: &NodePorts) -> String {
+    let (daemon, wallet) = shared.network.urls_for_node(node);
     let payout_interval_ms = if shared.has_history { 600_000 } else { 20_000 };
     format!(
-        r#"{CONFIGURATION_HEAD}
+        r#"{CONFIGURATION_HEADER}
 [pool]
 network = "devnet"
 address = "{pool}"

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::new_password;
 use crate::admin_client::AdminClient;
-use crate::files::WholeFile;
+use crate::files::AtomicFile;
 use crate::system::user_name;
 
 const NAME: &str = "admin";
@@ -27,7 +27,7 @@ pub(super) struct Operator {
 impl Operator {
     /// Loads the account of an earlier run, or creates one and saves it to `file` as soon as it can
     /// log in.
-    pub(super) async fn of(client: &AdminClient, file: &Path) -> anyhow::Result<Self> {
+    pub(super) async fn load_or_create(client: &AdminClient, file: &Path) -> anyhow::Result<Self> {
         if let Ok(text) = std::fs::read(file) {
             return serde_json::from_slice(&text)
                 .with_context(|| format!("cannot read {}", file.display()));
@@ -53,7 +53,7 @@ impl Operator {
             role: Some("owner".into()),
         };
         client.post(paths::CREATE_USER, &request).await?;
-        let mut written = WholeFile::private(file)?;
+        let mut written = AtomicFile::private(file)?;
         written.write_all(&serde_json::to_vec(&operator)?)?;
         written.finish()?;
         Ok(operator)

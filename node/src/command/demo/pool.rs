@@ -19,18 +19,18 @@ use super::mailbox::{self, Email, Mailbox};
 use super::miners::{BASIC_WORKERS, SAMPLE_WORKERS, Speed, Worker};
 use super::monero::{self, DemoMonero};
 use super::network::{
-    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts, Shared,
-    write,
+    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts,
+    SharedConfig, write,
 };
 use super::operator::Operator;
 use super::retarget::Retarget;
-use super::scene::{self, Scene};
-use super::screen::Access;
+use super::screen::AccessInfo;
+use super::snapshot::{self, Snapshot};
 use super::{DemoRunArgs, gateway, history, price};
-use crate::admin_client::{AdminClient, Missing};
+use crate::admin_client::{AdminClient, AdminClientError};
 use crate::config::{Config, environment};
+use crate::formatting::error_chain;
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
-use crate::words::chain_of;
 
 /// Maximum startup time of a process, allowing for a slow machine.
 const START_DEADLINE: Duration = Duration::from_secs(60);
@@ -39,7 +39,7 @@ const START_DEADLINE: Duration = Duration::from_secs(60);
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Delay before a killed node is restarted.
-const AWAY: Duration = Duration::from_secs(20);
+const RESTART_DELAY: Duration = Duration::from_secs(20);
 
 /// All processes and tasks of a running demo.
 pub(super) struct DemoPool {
@@ -73,11 +73,11 @@ impl DemoPool {
     pub(super) async fn start(
         args: &DemoRunArgs,
         has_monero: bool,
-    ) -> anyhow::Result<(Self, Access)> {
+    ) -> anyhow::Result<(Self, AccessInfo)> {
         let layout = Layout::new(&args.directory)?;
         let executable = std::env::current_exe().context("cannot locate the raftpool binary")?;
-        layout.forget_addresses();
-        layout.certify()?;
+        layout.remove_address_files();
+        layout.create_certificates()?;
         let (ports, difficulty) = prepare(args, &layout).await?;
         let has_history = difficulty.is_some();
         let balancer = layout.start_balancers(&ports).await?;
@@ -94,7 +94,7 @@ impl DemoPool {
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
         let addresses: DevnetAddresses =
             network.addresses(&layout.network_file(), START_DEADLINE).await?;
-        let shared = Shared {
+        let shared = SharedConfig {
             network: &addresses,
             site_port: balancer.site,
             mail_port: mailbox.as_ref().map(|mailbox| mailbox.port),
@@ -115,13 +115,13 @@ impl DemoPool {
             setup: JoinSet::new(),
             control: addresses.control.clone(),
             retarget: (!has_history).then(Retarget::default),
-            http: scene::http_client()?,
+            http: snapshot::http_client()?,
         };
         let owner = pool.start_cluster(&ports).await?;
         let workers: &[Worker] = if has_history { &SAMPLE_WORKERS } else { &BASIC_WORKERS };
         pool.start_miners(workers, args.load)?;
         let account = pool.create_sample_data(args, balancer, mailbox).await?;
-        let access = Access {
+        let access = AccessInfo {
             ports: balancer,
             account: account.map(|account| (account.name, account.password)),
             owner: (owner.name, owner.password),
@@ -186,7 +186,7 @@ impl DemoPool {
             // The pool works without its sample data, and the next run tries again.
             match joined.unwrap_or_else(|error| Err(error.into())) {
                 Ok(line) => lines.extend(line),
-                Err(error) => lines.push(chain_of(&error)),
+                Err(error) => lines.push(error_chain(&error)),
             }
         }
         lines
@@ -212,9 +212,9 @@ impl DemoPool {
         let (client, file) = (self.client()?, self.layout.operator_file());
         let deadline = Instant::now() + START_DEADLINE;
         loop {
-            match Operator::of(&client, &file).await {
+            match Operator::load_or_create(&client, &file).await {
                 // The nodes may be electing a leader.
-                Err(error) if error.is::<Missing>() && Instant::now() < deadline => {
+                Err(error) if error.is::<AdminClientError>() && Instant::now() < deadline => {
                     tokio::time::sleep(Duration::from_millis(500)).await;
                 }
                 found => {
@@ -265,7 +265,7 @@ impl DemoPool {
             if !node.addresses.stratum.is_empty() {
                 return Ok(());
             }
-            if let Some(error) = process.ended() {
+            if let Some(error) = process.exit_error() {
                 return Err(error.into());
             }
             if start.elapsed() > START_DEADLINE {
@@ -303,8 +303,8 @@ impl DemoPool {
     }
 
     /// Adapts the network's difficulty to the miners' hashrate.
-    pub(super) async fn retarget(&mut self, scene: &Scene) {
-        let (Some(retarget), Some(xelis)) = (&mut self.retarget, scene.coins.first()) else {
+    pub(super) async fn retarget(&mut self, snapshot: &Snapshot) {
+        let (Some(retarget), Some(xelis)) = (&mut self.retarget, snapshot.coins.first()) else {
             return;
         };
         let Some(difficulty) = retarget.observe(Instant::now(), xelis.pool.pool.totals.work.0)
@@ -322,26 +322,26 @@ impl DemoPool {
 
     /// Detects killed nodes and restarts them after [`RESTART_DELAY`]. Fails if any other process
     /// has exited.
-    pub(super) async fn look_after(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn supervise(&mut self) -> anyhow::Result<()> {
         let others = std::iter::once(&mut self.network).chain(&mut self.miners);
-        if let Some(error) = others.filter_map(Process::ended).next() {
+        if let Some(error) = others.filter_map(Process::exit_error).next() {
             return Err(error.into());
         }
         self.monero.iter_mut().try_for_each(DemoMonero::check)?;
-        let mut back = Vec::new();
+        let mut to_restart = Vec::new();
         for (id, node) in &mut self.nodes {
-            match (node.process.as_mut().and_then(Process::ended), node.died_at) {
+            match (node.process.as_mut().and_then(Process::exit_error), node.died_at) {
                 // Otherwise a node that fails to start would be restarted forever.
                 (Some(error), _) if !was_killed(&error) => return Err(error.into()),
                 (Some(_), _) => {
                     node.process = None;
                     node.died_at = Some(Instant::now());
                 }
-                (None, Some(died_at)) if died_at.elapsed() >= AWAY => back.push(*id),
+                (None, Some(died_at)) if died_at.elapsed() >= RESTART_DELAY => to_restart.push(*id),
                 _ => {}
             }
         }
-        for id in back {
+        for id in to_restart {
             // Reuse the known stratum addresses, so that the screen need not wait until the node
             // serves miners.
             let mut node = self.start_node(id).await?;
@@ -353,12 +353,12 @@ impl DemoPool {
     }
 
     /// Returns the ID of each killed node and the seconds until it restarts.
-    pub(super) fn away(&self) -> Vec<(u64, u64)> {
-        let away = self.nodes.iter().filter_map(|(id, node)| {
-            let left = AWAY.saturating_sub(node.died_at?.elapsed());
+    pub(super) fn pending_restarts(&self) -> Vec<(u64, u64)> {
+        let pending_restarts = self.nodes.iter().filter_map(|(id, node)| {
+            let left = RESTART_DELAY.saturating_sub(node.died_at?.elapsed());
             Some((*id, left.as_secs()))
         });
-        away.collect()
+        pending_restarts.collect()
     }
 
     fn write_process_ids(&self) -> anyhow::Result<()> {
@@ -371,10 +371,10 @@ impl DemoPool {
     }
 
     /// Returns a snapshot from the first node that responds.
-    pub(super) async fn scene(&self) -> anyhow::Result<Option<Scene>> {
+    pub(super) async fn snapshot(&self) -> anyhow::Result<Option<Snapshot>> {
         for node in self.nodes.values().filter(|node| node.process.is_some()) {
-            match Scene::read(&self.http, node.addresses.api, self.monero.is_some()).await {
-                Ok(scene) => return Ok(Some(scene)),
+            match Snapshot::read(&self.http, node.addresses.api, self.monero.is_some()).await {
+                Ok(snapshot) => return Ok(Some(snapshot)),
                 Err(error) if error.is::<reqwest::Error>() => {}
                 Err(error) => return Err(error),
             }
@@ -421,5 +421,5 @@ async fn prepare(
 
 fn was_killed(error: &ProcessError) -> bool {
     use std::os::unix::process::ExitStatusExt;
-    matches!(error, ProcessError::Ended { status, .. } if status.signal().is_some())
+    matches!(error, ProcessError::Exited { status, .. } if status.signal().is_some())
 }

@@ -29,10 +29,10 @@ impl Retarget {
         let (since, earlier_work) = *self.samples.front()?;
         let period = Some(now - since).filter(|period| *period >= PERIOD_MIN)?;
         let work = work.saturating_sub(earlier_work);
-        let wanted = work.saturating_mul(BLOCK_INTERVAL.as_millis()) / period.as_millis();
-        let wanted = u64::try_from(wanted).ok()?.max(DIFFICULTY_MIN);
-        let (low, high) = (wanted.min(self.difficulty), wanted.max(self.difficulty));
-        (high - low > low / 2).then_some(wanted)
+        let target = work.saturating_mul(BLOCK_INTERVAL.as_millis()) / period.as_millis();
+        let target = u64::try_from(target).ok()?.max(DIFFICULTY_MIN);
+        let (low, high) = (target.min(self.difficulty), target.max(self.difficulty));
+        (high - low > low / 2).then_some(target)
     }
 }
 
@@ -48,8 +48,8 @@ mod tests {
             for _ in 0..seconds {
                 now += Duration::from_secs(1);
                 work += hashrate;
-                let wanted = retarget.observe(now, work);
-                retarget.difficulty = wanted.unwrap_or(retarget.difficulty);
+                let target = retarget.observe(now, work);
+                retarget.difficulty = target.unwrap_or(retarget.difficulty);
             }
             retarget.difficulty
         };
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_takes_about_twenty_seconds_on_any_machine() {
+    fn difficulty_targets_twenty_second_blocks() {
         assert_eq!(difficulties(&[(30, 10), (30, 1)]), [0, 600]);
         assert_eq!(difficulties(&[(3_000, 11)]), [60_000]);
         assert_eq!(difficulties(&[(300, 20), (350, 100)]), [6_000; 2]);
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn the_difficulty_follows_when_the_machine_becomes_busy() {
+    fn difficulty_follows_hashrate_drop() {
         let after = difficulties(&[(300, 100), (30, 61)])[1];
         assert!((600..=900).contains(&after), "{after}");
     }

@@ -5,25 +5,25 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use raftpool_api::dto::cluster::Nodes;
-use raftpool_api::dto::names::Role;
+use raftpool_api::dto::enums::Role;
 
+use super::event_log::EventLog;
 use super::frame::{Size, Style, fit, without_styles};
 use super::miners::NAMED_MINERS;
 use super::monero;
 use super::network::BalancerPorts;
-use super::scene::{CoinScene, Scene};
-use super::story::Story;
+use super::snapshot::{CoinSnapshot, Snapshot};
+use crate::formatting::pluralize;
 use crate::output::Output;
-use crate::words::counted;
 
 /// Interval at which plain output repeats the statistics.
-const FIGURES_EVERY: Duration = Duration::from_secs(10);
+const STATS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Moves to the top left corner and clears the screen, without adding to the scrollback (ANSI).
 const CLEAR: &str = "\x1b[H\x1b[J";
 
 /// The URLs, logins and stratum addresses of the pool. They do not change while the demo runs.
-pub(super) struct Access {
+pub(super) struct AccessInfo {
     pub(super) ports: BalancerPorts,
     /// The username and password of the sample account.
     pub(super) account: Option<(String, String)>,
@@ -35,38 +35,38 @@ pub(super) struct Access {
 }
 
 pub(super) struct Screen {
-    access: Access,
+    access: AccessInfo,
     is_plain: bool,
     has_colour: bool,
     start: Instant,
-    last_figures: Option<Instant>,
+    last_stats: Option<Instant>,
 }
 
 impl Screen {
-    pub(super) fn new(access: Access, plain: bool) -> Self {
+    pub(super) fn new(access: AccessInfo, plain: bool) -> Self {
         Self {
             access,
             is_plain: plain || !io::stdout().is_terminal(),
             has_colour: std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty()),
             start: Instant::now(),
-            last_figures: None,
+            last_stats: None,
         }
     }
 
     /// `pending_restarts` lists the killed nodes, with the seconds until each restarts.
     pub(super) fn draw(
         &mut self,
-        scene: &Scene,
-        story: &mut Story,
-        away: &[(u64, u64)],
+        snapshot: &Snapshot,
+        event_log: &mut EventLog,
+        pending_restarts: &[(u64, u64)],
     ) -> io::Result<()> {
-        let mut status: Vec<_> = scene.coins.iter().map(figures).collect();
-        let unprinted = story.take_unprinted();
+        let mut status: Vec<_> = snapshot.coins.iter().map(stats).collect();
+        let unprinted = event_log.take_unprinted();
         let text = if self.is_plain {
             self.plain_lines(unprinted, &status)
         } else {
-            status.insert(0, node_lights(&scene.nodes, away));
-            let frame = frame(&self.access, status, story.lines(), Size::of_terminal());
+            status.insert(0, node_indicators(&snapshot.nodes, pending_restarts));
+            let frame = frame(&self.access, status, event_log.lines(), Size::from_terminal());
             match self.has_colour {
                 true => format!("{CLEAR}{frame}"),
                 false => format!("{CLEAR}{}", without_styles(&frame)),
@@ -77,15 +77,15 @@ impl Screen {
         output.flush()
     }
 
-    fn plain_lines(&mut self, mut events: Vec<String>, figures: &[String]) -> String {
-        let mut lines = match self.last_figures {
+    fn plain_lines(&mut self, mut events: Vec<String>, stats: &[String]) -> String {
+        let mut lines = match self.last_stats {
             None => self.access.lines(),
             Some(_) => Vec::new(),
         };
-        let last = self.last_figures;
-        if last.is_none_or(|last| last.elapsed() >= FIGURES_EVERY) {
-            self.last_figures = Some(Instant::now());
-            events.extend_from_slice(figures);
+        let last = self.last_stats;
+        if last.is_none_or(|last| last.elapsed() >= STATS_INTERVAL) {
+            self.last_stats = Some(Instant::now());
+            events.extend_from_slice(stats);
         }
         let seconds = self.start.elapsed().as_secs();
         lines.extend(events.iter().map(|line| format!("{seconds:>5} s  {line}")));
@@ -93,7 +93,7 @@ impl Screen {
     }
 }
 
-fn frame(access: &Access, status: Vec<String>, events: &[String], size: Size) -> String {
+fn frame(access: &AccessInfo, status: Vec<String>, events: &[String], size: Size) -> String {
     let hint = "Run `raftpool demo kill 1` to test failover. Press Ctrl-C to stop.";
     let mut header = access.lines();
     header.push(String::new());
@@ -102,7 +102,7 @@ fn frame(access: &Access, status: Vec<String>, events: &[String], size: Size) ->
     fit(header, events, size)
 }
 
-impl Access {
+impl AccessInfo {
     /// Returns the header lines, most important first. URLs use a host name, because passkeys
     /// require one.
     fn lines(&self) -> Vec<String> {
@@ -145,9 +145,9 @@ fn row(label: &str, text: &str) -> String {
     format!("{}{text}", Style::Dim.apply(&format!("{label:<9}")))
 }
 
-fn node_lights(nodes: &Nodes, away: &[(u64, u64)]) -> String {
-    let lights = nodes.items.iter().map(|node| {
-        let restart = away.iter().find(|(id, _)| *id == node.id);
+fn node_indicators(nodes: &Nodes, pending_restarts: &[(u64, u64)]) -> String {
+    let indicators = nodes.items.iter().map(|node| {
+        let restart = pending_restarts.iter().find(|(id, _)| *id == node.id);
         let (style, state) = match restart {
             Some((_, seconds)) => (Style::Red, format!("back in {seconds} s")),
             None if node.role == Role::Unreachable => (Style::Red, "offline".into()),
@@ -158,10 +158,10 @@ fn node_lights(nodes: &Nodes, away: &[(u64, u64)]) -> String {
         };
         format!("{} {} {state}", style.apply("●"), node.id)
     });
-    row("nodes", &Vec::from_iter(lights).join("   "))
+    row("nodes", &Vec::from_iter(indicators).join("   "))
 }
 
-fn figures(coin: &CoinScene) -> String {
+fn stats(coin: &CoinSnapshot) -> String {
     let (pool, currency) = (&coin.pool.pool, coin.currency);
     let paid_atomic = pool.accounts.paid_atomic.0;
     let hundredth_atomic = u128::from(currency.one_atomic() / 100).max(1);
@@ -169,8 +169,8 @@ fn figures(coin: &CoinScene) -> String {
     let text = format!(
         "{} H/s   {}   {}   {paid} paid",
         pool.hashrate,
-        counted(coin.pool.active.workers, "worker"),
-        counted(pool.totals.blocks, "block"),
+        pluralize(coin.pool.active.workers, "worker"),
+        pluralize(pool.totals.blocks, "block"),
     );
     row(coin.name, &Style::Bold.apply(&text))
 }
@@ -181,9 +181,9 @@ mod tests {
     use super::*;
 
     /// The longest header: two coins and five-digit ports.
-    fn access(password: &str) -> Access {
+    fn access(password: &str) -> AccessInfo {
         let stratum = vec![SocketAddr::from(([127, 0, 0, 1], 65_535)); 3];
-        Access {
+        AccessInfo {
             ports: BalancerPorts { site: 65_534, panel: 65_533 },
             account: Some(("demo".into(), password.into())),
             owner: ("admin".into(), password.into()),
@@ -194,7 +194,7 @@ mod tests {
     }
 
     /// Returns the rows that an 80-column terminal shows, up to and including the cursor's row.
-    fn rows(access: &Access, events: &[String]) -> Vec<String> {
+    fn rows(access: &AccessInfo, events: &[String]) -> Vec<String> {
         let status = vec!["status".to_owned(); 3];
         let text = without_styles(&frame(access, status, events, Size::STANDARD));
         let wrap = |line: &str| match line.as_bytes() {
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn the_urls_and_logins_stay_on_a_standard_terminal_whatever_happens() {
+    fn urls_and_logins_always_fit_standard_terminal() {
         let password = new_password();
         let (access, mut events) = (access(&password), Vec::new());
         let top = [
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longer_passwords_of_an_earlier_release_leave_room_for_four_events() {
+    fn long_legacy_passwords_leave_room_for_four_events() {
         let events = vec!["event".to_owned(); 30];
         let rows = rows(&access(&"p".repeat(27)), &events);
         assert_eq!(rows.len(), 24);

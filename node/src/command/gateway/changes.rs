@@ -40,10 +40,10 @@ pub(crate) struct ResolveArgs {
     /// Sale ID
     sale: u64,
     /// The outcome: paid, returned, or unknown to take a sale away from the leader
-    #[arg(long = "as", value_name = "STATUS", value_parser = typed_state)]
+    #[arg(long = "as", value_name = "STATUS", value_parser = parse_state)]
     to: SaleState,
     /// The sale's current status; name another one to correct a sale that is not unknown
-    #[arg(long, value_name = "STATUS", default_value = "unknown", value_parser = typed_state)]
+    #[arg(long, value_name = "STATUS", default_value = "unknown", value_parser = parse_state)]
     from: SaleState,
     /// The provider's ID of the payment
     #[arg(long, value_name = "ID")]
@@ -80,7 +80,7 @@ pub(crate) struct ProviderArgs {
     /// Configuration file of the node
     config: PathBuf,
     /// The provider: paypal or stripe
-    #[arg(value_parser = typed_provider)]
+    #[arg(value_parser = parse_provider)]
     provider: Provider,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
@@ -232,7 +232,7 @@ pub(super) async fn reconcile(
     ReconcileArgs { gateway, waive }: &ReconcileArgs,
     option: &CoinOption,
 ) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::of(&gateway.config)?;
+    let client = AdminClient::from_config_file(&gateway.config)?;
     let client = client.select(option, Access::financial_if(*waive)).await?;
     let provider = provider_title(gateway.provider);
     if *waive {
@@ -306,14 +306,14 @@ impl ProviderArgs {
 }
 
 async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
-    let client = AdminClient::of(config)?;
+    let client = AdminClient::from_config_file(config)?;
     client.select(option, Access::Financial).await
 }
 
-fn typed_provider(typed: &str) -> Result<Provider, String> {
-    Choice::<Provider>::named(typed).map(|choice| choice.0)
+fn parse_provider(input: &str) -> Result<Provider, String> {
+    Choice::<Provider>::parse(input).map(|choice| choice.0)
 }
 
-fn typed_state(typed: &str) -> Result<SaleState, String> {
-    Choice::<SaleState>::named(typed).map(|choice| choice.0)
+fn parse_state(input: &str) -> Result<SaleState, String> {
+    Choice::<SaleState>::parse(input).map(|choice| choice.0)
 }

@@ -10,11 +10,11 @@ use raftpool_ledger::price::format_nano;
 use serde_json::json;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, pluralize, sanitize, table};
 use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
-use crate::words::{ago, counted, plain, table};
 
 const NOT_OFFERED: &str = "no payment gateway is offered\n";
 
@@ -22,7 +22,7 @@ const NOT_OFFERED: &str = "no payment gateway is offered\n";
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
     /// Show only the sales of this address
     #[arg(long, value_parser = crate::arguments::address)]
     address: Option<String>,
@@ -40,13 +40,13 @@ pub(crate) struct ExportArgs {
     month: String,
 }
 
-pub(super) async fn status(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn status(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = connect(&args.config, option).await?;
     let text = |status: &At<GatewayStatus>| status_text(&status.value, client.coin(), now_ms());
     client.show(paths::GATEWAYS, args.output, text).await
 }
 
-pub(super) async fn budget(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn budget(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = connect(&args.config, option).await?;
     let text = |status: &At<GatewayStatus>| budget_text(&status.value, client.coin());
     client.show(paths::GATEWAYS, args.output, text).await
@@ -101,12 +101,12 @@ pub(super) fn reconciliation(state: &GatewayState, now_ms: u64) -> String {
         Some(at_ms) => format!(
             "reconciled {}: {}, {}\n",
             ago(at_ms, now_ms),
-            counted(state.payments, "payment"),
-            counted(state.differences.len(), "difference"),
+            pluralize(state.payments, "payment"),
+            pluralize(state.differences.len(), "difference"),
         ),
     };
     let differences = state.differences.iter();
-    text.extend(differences.map(|line| format!("- {}\n", plain(line))));
+    text.extend(differences.map(|line| format!("- {}\n", sanitize(line))));
     if state.must_reconcile {
         text.push_str("the gateway cannot resume until a reconciliation finds no differences\n");
     }
@@ -117,7 +117,7 @@ pub(super) fn reconciliation(state: &GatewayState, now_ms: u64) -> String {
 }
 
 async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
-    let client = AdminClient::of(config)?;
+    let client = AdminClient::from_config_file(config)?;
     client.select(option, Access::Ordinary).await
 }
 
@@ -131,7 +131,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
     };
     for state in &status.gateways {
         let summary = match (&state.paused_reason, state.is_offered) {
-            (Some(reason), _) => format!("paused: {}", plain(reason)),
+            (Some(reason), _) => format!("paused: {}", sanitize(reason)),
             (None, true) => "running".to_owned(),
             (None, false) => "not offered".to_owned(),
         };
@@ -145,7 +145,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
     }
     for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
         if !receipt.reason.is_empty() {
-            text.push_str(&format!("sale {}: {}\n", receipt.id, plain(&receipt.reason)));
+            text.push_str(&format!("sale {}: {}\n", receipt.id, sanitize(&receipt.reason)));
         }
     }
     if !status.refunded_sales.is_empty() {
@@ -153,7 +153,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
         text.push_str(&sales_table(&status.refunded_sales, coin, now_ms));
     }
     for receipt in status.refunded_sales.iter().map(|sale| &sale.receipt) {
-        let (id, currency) = (receipt.id, plain(&receipt.currency));
+        let (id, currency) = (receipt.id, sanitize(&receipt.currency));
         let line = |it: &SaleRefund| format!("sale {id}: {} {currency} came back\n", it.amount);
         text.extend(receipt.refunds.last().map(line));
     }
@@ -194,19 +194,19 @@ fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
     let mut rows = vec![header.map(str::to_owned)];
     for sale in sales {
         let receipt = &sale.receipt;
-        let (given, needed) = (sale.approvals.len(), sale.approvals_needed);
+        let (received, needed) = (sale.approvals.len(), sale.approvals_needed);
         rows.push([
             receipt.id.to_string(),
             match sale.awaits_approval {
-                true => format!("{given} of {needed} approvals"),
+                true => format!("{received} of {needed} approvals"),
                 false => receipt.status.to_string(),
             },
             ago(receipt.changed_at_ms, now_ms),
             receipt.provider.to_string(),
             coin.amount(receipt.amount_atomic),
-            format!("{} {}", receipt.net, plain(&receipt.currency)),
-            plain(&receipt.address),
-            plain(&sale.key),
+            format!("{} {}", receipt.net, sanitize(&receipt.currency)),
+            sanitize(&receipt.address),
+            sanitize(&sale.key),
         ]);
     }
     table(&rows)
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_and_the_budget_name_what_blocks_sales_in_the_units_of_the_coin() {
+    fn status_and_budget_show_blockers_and_use_coin_units() {
         let (status, coin) = (status(), PoolCoin::sample());
         let text = status_text(&status, &coin, 60_000) + budget_text(&status, &coin).as_str();
         let text = Vec::from_iter(text.split_whitespace()).join(" ");

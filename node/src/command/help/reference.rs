@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_committed_reference_of_commands_is_what_the_program_takes() {
+    fn committed_command_reference_is_up_to_date() {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/commands.md");
         if std::env::var_os("UPDATE_EXPECT").is_some() {
             std::fs::write(&file, reference()).unwrap();

@@ -7,10 +7,10 @@ use anyhow::ensure;
 use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
 
 use super::Decision;
-use super::rows::{Balance, listed};
+use super::rows::{Balance, format_list};
 use crate::coins::Recipient;
+use crate::formatting::pluralize;
 use crate::pool_coin::PoolCoin;
-use crate::words::counted;
 
 /// A pool pays a balance minus its withdrawal fee, which is assumed to be at most 2 % or 0.01
 /// coins, whichever is larger.
@@ -132,14 +132,15 @@ impl Plan {
             line("Unassigned in wallet", coin.amount(surplus_atomic));
         }
         if self.unexplained_transactions > 0 {
-            let transactions = counted(self.unexplained_transactions, "transaction");
+            let transactions = pluralize(self.unexplained_transactions, "transaction");
             let value = format!(
                 "unavailable for {transactions}, whose payees only the sending wallet knows"
             );
             line("Already-paid check", value);
         }
         if !self.suspects.is_empty() {
-            let (amount, suspects) = (coin.amount(self.suspect_atomic), listed(&self.suspects));
+            let (amount, suspects) =
+                (coin.amount(self.suspect_atomic), format_list(&self.suspects));
             line("Possibly already paid", format!("{amount}{suspects}"));
         }
         text
@@ -151,7 +152,7 @@ impl Plan {
             self.conflicts.is_empty(),
             "these addresses already have a different opening balance; correct them with \
              `raftpool miner adjust` and leave them out, or take the import back with --undo:{}",
-            listed(&self.conflicts)
+            format_list(&self.conflicts)
         );
         ensure!(
             self.suspects.is_empty() || already_paid.is_some(),
@@ -200,7 +201,7 @@ mod tests {
     const MINER: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 
     #[test]
-    fn a_balance_is_suspect_when_it_matches_the_last_transfer_or_payments_are_unrecorded() {
+    fn balance_is_suspect_if_it_matches_last_transfer_or_unrecorded_payment() {
         let is_suspect = |amount_atomic: u64, paid_atomic, total: u64, last: u64| {
             let balance = Balance {
                 address: MINER.into(),

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::fmt::Write;
 
 use anyhow::{anyhow, ensure};
-use raftpool_api::typed::without_blanks;
+use raftpool_api::input::without_whitespace;
 
 use super::target::Target;
 use crate::coins::Recipient;
@@ -46,13 +46,13 @@ pub(super) fn validate(
     excluded: &[String],
     is_undo: bool,
 ) -> anyhow::Result<Vec<Balance>> {
-    let spelling = |text: &str| without_blanks(text).to_ascii_lowercase();
-    let excluded: HashSet<_> = excluded.iter().map(|text| spelling(text)).collect();
+    let normalize = |text: &str| without_whitespace(text).to_ascii_lowercase();
+    let excluded: HashSet<_> = excluded.iter().map(|text| normalize(text)).collect();
     let mut unused = excluded.clone();
     let (mut balances, mut problems) = (Vec::<Balance>::new(), Vec::new());
     let mut seen = HashMap::new();
     for row in rows {
-        let text = spelling(&row.address);
+        let text = normalize(&row.address);
         if excluded.contains(&text) {
             unused.remove(&text);
             continue;
@@ -76,7 +76,7 @@ pub(super) fn validate(
         }
     }
     if !problems.is_empty() {
-        return Err(anyhow!("invalid rows:{}", listed(&problems)));
+        return Err(anyhow!("invalid rows:{}", format_list(&problems)));
     }
     if let Some(address) = unused.into_iter().min() {
         return Err(anyhow!("--exclude {address} matches no row"));
@@ -111,7 +111,7 @@ fn check(row: &Row, target: &Target, is_undo: bool) -> Result<Balance, String> {
 }
 
 /// Formats up to [`LISTED_MAX`] items, each on its own indented line.
-pub(super) fn listed(items: &[String]) -> String {
+pub(super) fn format_list(items: &[String]) -> String {
     let mut text = String::new();
     for item in items.iter().take(LISTED_MAX) {
         let _ = write!(text, "\n  {item}");

@@ -2,10 +2,10 @@
 
 use anyhow::{Context, bail, ensure};
 use csv::StringRecord;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::coin::Currency;
 
-use super::coins::Coins;
+use super::amounts::AmountParser;
 use super::rows::Row;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
@@ -46,7 +46,7 @@ pub(super) fn read(
     for separator in SEPARATORS {
         let mut records = records(&text, separator);
         let mut titles = records.by_ref().take(TITLE_ROWS_MAX + 1);
-        let header = titles.find_map(|(_, record)| Header::of(&record, currency).transpose());
+        let header = titles.find_map(|(_, record)| Header::parse(&record, currency).transpose());
         let Some(header) = header else {
             continue;
         };
@@ -56,10 +56,10 @@ pub(super) fn read(
             let columns = amounts.into_iter().flatten();
             columns.filter_map(|column| record.get(column))
         });
-        let coins = Coins::of(cells, currency);
+        let parser = AmountParser::new(cells, currency);
         let rows = records.iter();
         return Ok(Vec::from_iter(
-            rows.map(|(line, record)| header.row(*line, record, &coins, is_address)),
+            rows.map(|(line, record)| header.row(*line, record, &parser, is_address)),
         ));
     }
     bail!(
@@ -107,7 +107,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
 
 impl Header {
     /// Returns `None` if the record is not the header.
-    fn of(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
+    fn parse(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
         let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
         if !has(ADDRESS) || !has(AMOUNT) {
@@ -139,7 +139,7 @@ impl Header {
         &self,
         line: u64,
         record: &StringRecord,
-        coins: &Coins,
+        parser: &AmountParser,
         is_address: IsAddress<'_>,
     ) -> Row {
         let cell = |column: Option<usize>| column.and_then(|it| record.get(it)).unwrap_or_default();
@@ -151,7 +151,7 @@ impl Header {
         let mut fill = || {
             self.check_shape(record, is_address)?;
             let read =
-                |name, column| coins.read(cell(column)).map_err(|it| format!("{name}: {it}"));
+                |name, column| parser.read(cell(column)).map_err(|it| format!("{name}: {it}"));
             let amount = read("amount", Some(self.amount))?;
             let threshold = read("threshold", self.threshold)?;
             amount.or(threshold).ok_or("the amount is missing")?;
@@ -173,8 +173,8 @@ impl Header {
         }
         let later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != ':';
-        let mut words = later_lines.flat_map(|line| line.split(is_separator));
-        match words.any(is_address) {
+        let mut tokens = later_lines.flat_map(|line| line.split(is_separator));
+        match tokens.any(is_address) {
             true => Err("a cell includes the following rows; close its quotation mark".to_owned()),
             false => Ok(()),
         }
@@ -196,7 +196,7 @@ mod tests {
     use crate::pool_coin::PoolCoin;
 
     fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
-        let is_address = |word: &str| word.starts_with("xel:");
+        let is_address = |token: &str| token.starts_with("xel:");
         super::read(bytes, PoolCoin::default().currency, &is_address)
     }
 
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_to_save_a_table_gives_the_same_rows() {
+    fn all_encodings_and_separators_yield_same_rows() {
         let plain = "address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n";
         let expected = [
             ("xel:a".to_owned(), 123_450_000_000, 0, None),
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_cannot_be_read_has_its_line_and_the_cause() {
+    fn invalid_row_reports_line_and_cause() {
         for (row, cause) in [
             ("xel:b,1,,5", "more cells"),
             ("xel:b,", "missing"),
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn no_mutation_of_a_file_panics() {
+    fn mutated_files_do_not_panic() {
         use rand::{Rng, SeedableRng};
         let mut random = rand::rngs::StdRng::seed_from_u64(37);
         let pieces = ["\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL"];

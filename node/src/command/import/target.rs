@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raftpool_api::typed::without_blanks;
+use raftpool_api::input::without_whitespace;
 use raftpool_coin::Addresses;
 
 use crate::coins::Recipient;
@@ -22,8 +22,8 @@ impl Target {
 
     /// Returns the canonical form of an address. It is lowercased only if it is invalid as written,
     /// because some coins have case-sensitive addresses.
-    pub(super) fn canonical(&self, typed: &str) -> Result<String, String> {
-        let text = without_blanks(typed);
+    pub(super) fn canonical(&self, input: &str) -> Result<String, String> {
+        let text = without_whitespace(input);
         self.addresses.canonical(&text).or_else(|error| {
             let corrected = self.addresses.canonical(&text.to_ascii_lowercase());
             corrected.map_err(|_| error)

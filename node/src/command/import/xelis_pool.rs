@@ -23,38 +23,38 @@ struct Miner {
 
 /// The amounts that xelis-pool owes, by lowercase address.
 #[derive(Debug, Default)]
-pub(super) struct Debts {
+pub(super) struct OwedBalances {
     miners: BTreeMap<String, Miner>,
     pub(super) pending_blocks: u64,
 }
 
 /// Reads the database. Fails if it is in use, is corrupt, or belongs to another program.
-pub(super) fn read(file: File) -> Result<Debts> {
+pub(super) fn read(file: File) -> Result<OwedBalances> {
     // bbolt holds an exclusive lock while it has the file open.
     if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
         bail!("xelis-pool is still running; stop it, so that it pays nobody after the import");
     }
-    Debts::read(file)
+    OwedBalances::read(file)
 }
 
-impl Debts {
+impl OwedBalances {
     fn read(file: impl Read + Seek) -> Result<Self> {
         let mut database = Database::open(file)?;
-        let mut debts = Self::default();
+        let mut owed = Self::default();
         let addresses = database.bucket(b"a")?;
         for (address, record) in addresses.context("it is not xelis-pool's database")? {
-            debts.add_address(&address, &record).with_context(|| {
+            owed.add_address(&address, &record).with_context(|| {
                 let address = String::from_utf8_lossy(&address);
                 format!("invalid record of {}", address.escape_debug())
             })?;
         }
         for (key, record) in database.bucket(b"p")?.unwrap_or_default() {
             if key == b"pending" {
-                let added = debts.add_pending(&record);
+                let added = owed.add_pending(&record);
                 added.context("invalid record of pending blocks")?;
             }
         }
-        Ok(debts)
+        Ok(owed)
     }
 
     fn add_address(&mut self, address: &[u8], mut record: &[u8]) -> Result<()> {
@@ -133,10 +133,10 @@ mod tests {
     const DATABASE: &[u8] = include_bytes!("../../../../tests/testdata/xelis-pool/pool.db");
 
     #[test]
-    fn balances_and_pending_credits_are_those_of_the_last_transaction() {
-        let debts = Debts::read(Cursor::new(DATABASE)).unwrap();
-        assert_eq!((debts.pending_blocks, debts.pending_atomic()), (2, 6_000));
-        let rows = debts.into_rows(false);
+    fn reads_balances_and_pending_credits_of_last_transaction() {
+        let owed = OwedBalances::read(Cursor::new(DATABASE)).unwrap();
+        assert_eq!((owed.pending_blocks, owed.pending_atomic()), (2, 6_000));
+        let rows = owed.into_rows(false);
         let mut amounts: Vec<_> = rows.iter().map(|row| row.amount_atomic).collect();
         amounts.sort_unstable();
         // One address is only in a pending block.
@@ -155,16 +155,16 @@ mod tests {
     }
 
     #[test]
-    fn a_truncated_database_is_rejected_or_read_whole() {
+    fn truncated_database_is_never_read_partially() {
         for length in (0..DATABASE.len()).step_by(509) {
-            if let Ok(debts) = Debts::read(Cursor::new(&DATABASE[..length])) {
-                assert_eq!(debts.miners.len(), 121, "{length}");
+            if let Ok(owed) = OwedBalances::read(Cursor::new(&DATABASE[..length])) {
+                assert_eq!(owed.miners.len(), 121, "{length}");
             }
         }
     }
 
     #[test]
-    fn no_mutation_of_the_database_panics_or_hangs() {
+    fn mutated_database_does_not_panic_or_hang() {
         let mut random = rand::rngs::StdRng::seed_from_u64(37);
         let mut rejected = 0;
         for _ in 0..3_000 {
@@ -174,7 +174,7 @@ mod tests {
                 let page = random.random_range(0..file.len() / 4_096);
                 file[page * 4_096 + random.random_range(0..200)] = random.random();
             }
-            rejected += usize::from(Debts::read(Cursor::new(file)).is_err());
+            rejected += usize::from(OwedBalances::read(Cursor::new(file)).is_err());
         }
         assert!(rejected > 300, "{rejected}");
     }

@@ -7,14 +7,14 @@ use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
-use raftpool_api::TableWriter;
+use raftpool_api::CsvWriter;
 use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, export, miners_accounts};
 use raftpool_api::dto::selection::Selection;
 use raftpool_api::paths::{self, Get};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Account;
-use raftpool_ledger::view::{account_name, account_of_name};
+use raftpool_ledger::view::{account_by_name, account_name};
 use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Date, OffsetDateTime};
 
@@ -22,7 +22,7 @@ use super::read_stopped;
 use crate::admin_client::{AdminClient, is_not_running};
 use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
-use crate::files::WholeFile;
+use crate::files::AtomicFile;
 use crate::output::{Output, is_closed};
 use crate::pool_coin::PoolCoin;
 
@@ -106,25 +106,25 @@ async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
     let selection = selection(args, &config, client.coin())?;
     let out = match &args.output {
         Some(file) => {
-            let places = (file.canonicalize(), args.config.canonicalize());
+            let canonical_paths = (file.canonicalize(), args.config.canonicalize());
             ensure!(
-                !matches!(places, (Ok(output), Ok(config)) if output == config),
+                !matches!(canonical_paths, (Ok(output), Ok(config)) if output == config),
                 "invalid --output: the export would overwrite the configuration file"
             );
-            let begun = WholeFile::replacing(file);
-            Out::File(begun.with_context(|| format!("cannot create {}", file.display()))?)
+            let opened = AtomicFile::replacing(file);
+            Sink::File(opened.with_context(|| format!("cannot create {}", file.display()))?)
         }
-        None => Out::Printed(BufWriter::new(Output)),
+        None => Sink::Stdout(BufWriter::new(Output)),
     };
     let mut writer = RowWriter::new(args.format, out);
-    let asked = client
-        .get_lines(&question(&selection), &mut |line| {
+    let result = client
+        .get_lines(&export_request(&selection), &mut |line| {
             let row =
                 serde_json::from_str(line).context("cannot parse a line of the node's response")?;
             writer.write(&row)
         })
         .await;
-    match asked {
+    match result {
         Ok(()) => {}
         Err(error) if is_not_running(&error) => {
             let (_, id) = stored_coin(&config, option)?;
@@ -170,32 +170,32 @@ fn export_stopped(
 }
 
 /// The destination of an export.
-enum Out {
-    File(WholeFile),
-    Printed(BufWriter<Output>),
+enum Sink {
+    File(AtomicFile),
+    Stdout(BufWriter<Output>),
 }
 
-impl Out {
+impl Sink {
     fn finish(self) -> io::Result<()> {
         match self {
             Self::File(file) => file.finish(),
-            Self::Printed(mut output) => output.flush(),
+            Self::Stdout(mut output) => output.flush(),
         }
     }
 }
 
-impl Write for Out {
+impl Write for Sink {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             Self::File(file) => file.write(bytes),
-            Self::Printed(output) => output.write(bytes),
+            Self::Stdout(output) => output.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match self {
             Self::File(file) => file.flush(),
-            Self::Printed(output) => output.flush(),
+            Self::Stdout(output) => output.flush(),
         }
     }
 }
@@ -218,32 +218,32 @@ fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Res
     })
 }
 
-fn question(selection: &Selection) -> Get<()> {
+fn export_request(selection: &Selection) -> Get<()> {
     let numbers = [
         ("block", selection.block_number),
         ("payout", selection.payout_id),
         ("since_ms", selection.since_ms),
         ("until_ms", selection.until_ms),
     ];
-    let mut question = paths::EXPORT;
+    let mut export_request = paths::EXPORT;
     if let Some(account) = selection.account {
-        question = question.with("account", account_name(account));
+        export_request = export_request.with("account", account_name(account));
     }
     if let Some(miner) = &selection.miner {
-        question = question.with("miner", miner);
+        export_request = export_request.with("miner", miner);
     }
     for (name, number) in numbers {
         if let Some(number) = number {
-            question = question.with(name, number);
+            export_request = export_request.with(name, number);
         }
     }
-    question
+    export_request
 }
 
 /// CSV writer state: the fields of the current entry, which each of its rows repeats, and the
 /// number of columns.
 #[derive(Default)]
-struct Of {
+struct CsvState {
     time_ms: u64,
     author: String,
     reason: String,
@@ -256,15 +256,15 @@ struct Of {
 }
 
 enum RowWriter {
-    Json(Out),
-    Csv(Box<TableWriter<Out>>, Of),
+    Json(Sink),
+    Csv(Box<CsvWriter<Sink>>, CsvState),
 }
 
 impl RowWriter {
-    fn new(format: ExportFormat, out: Out) -> Self {
+    fn new(format: ExportFormat, out: Sink) -> Self {
         match format {
             ExportFormat::Json => Self::Json(out),
-            ExportFormat::Csv => Self::Csv(Box::new(TableWriter::new(out)), Of::default()),
+            ExportFormat::Csv => Self::Csv(Box::new(CsvWriter::new(out)), CsvState::default()),
         }
     }
 
@@ -274,7 +274,7 @@ impl RowWriter {
                 serde_json::to_writer(&mut *out, row).context("cannot write the export")?;
                 out.write_all(b"\n").context("cannot write the export")
             }
-            Self::Csv(csv, of) => write_csv(csv, of, row),
+            Self::Csv(csv, state) => write_csv(csv, state, row),
         }
     }
 
@@ -287,17 +287,21 @@ impl RowWriter {
     }
 }
 
-fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow::Result<()> {
+fn write_csv(
+    csv: &mut CsvWriter<Sink>,
+    state: &mut CsvState,
+    row: &ExportRow,
+) -> anyhow::Result<()> {
     let number =
         |number: &Option<u64>| number.map_or_else(String::new, |number| number.to_string());
     match row {
         ExportRow::Head { format, coin, .. } => {
             if let Some(coin) = coin.clone() {
-                of.coin = vec![coin.name, coin.symbol, coin.decimals.to_string()];
+                state.coin = vec![coin.name, coin.symbol, coin.decimals.to_string()];
             }
-            of.columns = COLUMNS.len() - if *format == EXPORT_FORMAT { 2 } else { 0 };
-            let names = COLUMNS.into_iter().take(of.columns);
-            let names = names.chain(COIN_COLUMNS.into_iter().take(of.coin.len()));
+            state.columns = COLUMNS.len() - if *format == EXPORT_FORMAT { 2 } else { 0 };
+            let names = COLUMNS.into_iter().take(state.columns);
+            let names = names.chain(COIN_COLUMNS.into_iter().take(state.coin.len()));
             csv.write_record(names).context("cannot write the export")
         }
         ExportRow::Entry {
@@ -311,19 +315,19 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
             day,
             amounts,
         } => {
-            *of = Of {
+            *state = CsvState {
                 time_ms: *time_ms,
                 author: author.clone(),
                 reason: reason.clone(),
                 block: number(block_number),
                 payout: number(payout_id),
                 day: number(day),
-                ..std::mem::take(of)
+                ..std::mem::take(state)
             };
             // The miners' accounts are written from the miner lines.
-            let of_pool = |account: &str| !miners_accounts().contains(&account);
+            let is_pool_account = |account: &str| !miners_accounts().contains(&account);
             let line = CsvLine { index: *index, kind, ..CsvLine::default() };
-            write_amounts(csv, of, &line, amounts, of_pool)
+            write_amounts(csv, state, &line, amounts, is_pool_account)
         }
         ExportRow::Line { index, kind, miner, amounts, shares, score, fee_atomic } => {
             let line = CsvLine {
@@ -334,7 +338,7 @@ fn write_csv(csv: &mut TableWriter<Out>, of: &mut Of, row: &ExportRow) -> anyhow
                 score,
                 fee: fee_atomic.map_or_else(String::new, |fee| fee.to_string()),
             };
-            write_amounts(csv, of, &line, amounts, |_| true)
+            write_amounts(csv, state, &line, amounts, |_| true)
         }
         // The closing balances are the sum of the lines, and the other rows change no account.
         _ => Ok(()),
@@ -353,31 +357,43 @@ struct CsvLine<'a> {
 }
 
 fn write_amounts(
-    csv: &mut TableWriter<Out>,
-    of: &Of,
+    csv: &mut CsvWriter<Sink>,
+    state: &CsvState,
     line: &CsvLine<'_>,
     amounts: &Amounts,
     is_wanted: impl Fn(&str) -> bool,
 ) -> anyhow::Result<()> {
-    let (index, time_ms) = (line.index.to_string(), of.time_ms.to_string());
+    let (index, time_ms) = (line.index.to_string(), state.time_ms.to_string());
     let shares = match line.shares {
         0 => String::new(),
         shares => shares.to_string(),
     };
     for (account, amount) in amounts.iter().filter(|(account, _)| is_wanted(account)) {
         let cells: [&str; COLUMNS.len()] = [
-            &index, line.kind, &time_ms, &of.author, &of.reason, &of.block, &of.payout, line.miner,
-            account, amount, &shares, line.score, &of.day, &line.fee,
+            &index,
+            line.kind,
+            &time_ms,
+            &state.author,
+            &state.reason,
+            &state.block,
+            &state.payout,
+            line.miner,
+            account,
+            amount,
+            &shares,
+            line.score,
+            &state.day,
+            &line.fee,
         ];
-        let cells = cells.into_iter().take(of.columns);
-        csv.write_record(cells.chain(of.coin.iter().map(String::as_str)))
+        let cells = cells.into_iter().take(state.columns);
+        csv.write_record(cells.chain(state.coin.iter().map(String::as_str)))
             .context("cannot write the export")?;
     }
     Ok(())
 }
 
 fn account(name: &str) -> Result<Account, String> {
-    account_of_name(name).ok_or_else(|| format!("unknown account \"{name}\""))
+    account_by_name(name).ok_or_else(|| format!("unknown account \"{name}\""))
 }
 
 /// Parses a date, an RFC 3339 timestamp or a Unix time into milliseconds since the Unix epoch.
@@ -402,7 +418,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_table_has_further_columns_only_for_incentives_or_another_coin() {
+    fn csv_has_extra_columns_only_for_incentives_or_non_default_coin() {
         const EXPORT: &str = r#"{"row":"head","format":FORMAT,"network":"","pool_address":"","index":9,"digest":""}
 {"row":"entry","index":2,"kind":"k","time_ms":1,"author":"","reason":"","day":7,"amounts":{"bonus":"-9"}}
 {"row":"line","index":2,"kind":"k","miner":"a","amounts":{"mature":"9"},"shares":0,"fee_atomic":"3"}"#;
@@ -416,20 +432,20 @@ mod tests {
             ("2", ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"]),
         ] {
             let file = directory.path().join("table.csv");
-            let out = Out::File(WholeFile::replacing(&file).unwrap());
+            let out = Sink::File(AtomicFile::replacing(&file).unwrap());
             let mut writer = RowWriter::new(ExportFormat::Csv, out);
             for line in EXPORT.replace("FORMAT", format).lines() {
                 writer.write(&serde_json::from_str(line).unwrap()).unwrap();
             }
             writer.finish().unwrap();
             let table = std::fs::read_to_string(file).unwrap();
-            let is_there = |end| table.contains(&format!("{end}\n"));
-            assert!(ends.into_iter().all(is_there), "{table}");
+            let has_line_end = |end| table.contains(&format!("{end}\n"));
+            assert!(ends.into_iter().all(has_line_end), "{table}");
         }
     }
 
     #[test]
-    fn times_are_read_as_people_and_exports_write_them() {
+    fn parses_dates_timestamps_and_unix_milliseconds() {
         let day = 1_795_651_200_000;
         for (text, milliseconds) in [
             ("2026-11-26", day),

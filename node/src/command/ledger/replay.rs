@@ -13,9 +13,9 @@ use raftpool_api::dto::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
 
+use crate::formatting::sanitize;
 use crate::pool_coin::PoolCoin;
-use crate::words::plain;
-use incentives::Recount;
+use incentives::IncentiveCheck;
 
 pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
     let lines: Box<dyn BufRead> = match file {
@@ -68,15 +68,15 @@ type Sums = BTreeMap<String, i128>;
 /// The running sums of an export, and the closing balances that they must match.
 #[derive(Default)]
 struct Replay {
-    has_head: bool,
+    has_header: bool,
     coin: PoolCoin,
     entries: u64,
     lines: u64,
     accounts: Sums,
     miners: BTreeMap<String, Sums>,
-    held: Option<Sums>,
-    held_by_miners: BTreeMap<String, Sums>,
-    incentives: Recount,
+    closing: Option<Sums>,
+    miners_closing: BTreeMap<String, Sums>,
+    incentives: IncentiveCheck,
     problems: Vec<String>,
 }
 
@@ -95,12 +95,14 @@ impl Replay {
                     "unsupported export format {format}: expected {EXPORT_FORMAT} to \
                      {EXPORT_FORMAT_WORK}"
                 );
-                self.has_head = true;
+                self.has_header = true;
                 self.coin = PoolCoin::of_export(coin.as_ref())?;
                 self.incentives.coin = self.coin.clone();
                 match self.coin.is_default {
                     true => println!("ledger at log index {index}"),
-                    false => println!("ledger of {} at log index {index}", plain(&self.coin.name)),
+                    false => {
+                        println!("ledger of {} at log index {index}", sanitize(&self.coin.name))
+                    }
                 }
             }
             ExportRow::Entry { index, kind, amounts, .. } => {
@@ -118,9 +120,9 @@ impl Replay {
                 self.lines += 1;
                 add(self.miners.entry(miner).or_default(), read(&amounts)?);
             }
-            ExportRow::Accounts { amounts } => self.held = Some(read(&amounts)?),
+            ExportRow::Accounts { amounts } => self.closing = Some(read(&amounts)?),
             ExportRow::Miner { miner, amounts } => {
-                self.held_by_miners.insert(miner, read(&amounts)?);
+                self.miners_closing.insert(miner, read(&amounts)?);
             }
             ExportRow::Rules(_)
             | ExportRow::Work(_)
@@ -133,31 +135,32 @@ impl Replay {
 
     /// Returns all discrepancies.
     fn finish(mut self) -> anyhow::Result<Vec<String>> {
-        if !self.has_head {
+        if !self.has_header {
             bail!("invalid ledger export: the header line is missing");
         }
-        let Some(held) = self.held.take() else {
+        let Some(closing) = self.closing.take() else {
             bail!("incomplete export: the closing balances are missing");
         };
         println!("{} entries, {} miner lines", self.entries, self.lines);
         let coin = &self.coin;
-        compare(&mut self.problems, coin, "the pool", &held, &self.accounts);
-        let mut of_miners = Sums::new();
+        compare(&mut self.problems, coin, "the pool", &closing, &self.accounts);
+        let mut miners_sums = Sums::new();
         for (miner, sums) in &self.miners {
-            add(&mut of_miners, sums.clone());
-            let held = self.held_by_miners.remove(miner).unwrap_or_default();
-            compare(&mut self.problems, coin, miner, &held, sums);
+            add(&mut miners_sums, sums.clone());
+            let closing = self.miners_closing.remove(miner).unwrap_or_default();
+            compare(&mut self.problems, coin, miner, &closing, sums);
         }
-        for (miner, held) in &self.held_by_miners {
-            compare(&mut self.problems, coin, miner, held, &Sums::new());
+        for (miner, closing) in &self.miners_closing {
+            compare(&mut self.problems, coin, miner, closing, &Sums::new());
         }
         for account in miners_accounts() {
             let of = |sums: &Sums| sums.get(account).copied().unwrap_or_default();
-            let (of_pool, of_all) = (of(&self.accounts), of(&of_miners));
-            if of_pool != of_all {
-                let (of_pool, of_all) = (coin.signed_amount(of_pool), coin.signed_amount(of_all));
+            let (pool_sum, miners_sum) = (of(&self.accounts), of(&miners_sums));
+            if pool_sum != miners_sum {
+                let (pool_sum, miners_sum) =
+                    (coin.signed_amount(pool_sum), coin.signed_amount(miners_sum));
                 self.problems.push(format!(
-                    "{account} changed by {of_pool}, but the miners' lines add up to {of_all}"
+                    "{account} changed by {pool_sum}, but the miners' lines add up to {miners_sum}"
                 ));
             }
         }
@@ -166,14 +169,15 @@ impl Replay {
     }
 }
 
-fn compare(problems: &mut Vec<String>, coin: &PoolCoin, whose: &str, held: &Sums, sums: &Sums) {
-    let names: std::collections::BTreeSet<_> = held.keys().chain(sums.keys()).collect();
+fn compare(problems: &mut Vec<String>, coin: &PoolCoin, owner: &str, closing: &Sums, sums: &Sums) {
+    let names: std::collections::BTreeSet<_> = closing.keys().chain(sums.keys()).collect();
     for name in names {
         let of = |sums: &Sums| sums.get(name).copied().unwrap_or_default();
-        let (held, sum) = (of(held), of(sums));
-        if held != sum {
-            let (held, sum) = (coin.signed_amount(held), coin.signed_amount(sum));
-            problems.push(format!("{whose} has {held} in {name}, but its entries add up to {sum}"));
+        let (closing, sum) = (of(closing), of(sums));
+        if closing != sum {
+            let (closing, sum) = (coin.signed_amount(closing), coin.signed_amount(sum));
+            problems
+                .push(format!("{owner} has {closing} in {name}, but its entries add up to {sum}"));
         }
     }
 }
@@ -210,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn an_export_is_read_as_an_editor_saved_it_or_the_cause_is_named() {
+    fn tolerates_bom_and_crlf_and_explains_wrong_formats() {
         let saved = format!("\u{feff}{}\r\n\r\n", EXPORT.replace('\n', "\r\n  \r\n"));
         assert_eq!(problems(&saved).unwrap(), Vec::<String>::new());
         let wide: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -220,13 +224,13 @@ mod tests {
     }
 
     #[test]
-    fn an_export_that_adds_up_has_no_problems() {
+    fn consistent_export_has_no_problems() {
         assert_eq!(problems(EXPORT).unwrap(), Vec::<String>::new());
     }
 
     #[test]
-    fn each_unit_too_many_is_found() {
-        for (right, wrong, what) in [
+    fn discrepancy_of_one_atomic_unit_is_detected() {
+        for (right, wrong, expected) in [
             (
                 r#""mature":"99","fees"#,
                 r#""mature":"98","fees"#,
@@ -248,15 +252,18 @@ mod tests {
                 "b has 0.00000099 XEL",
             ),
         ] {
-            let spoilt = EXPORT.replacen(right, wrong, 1);
-            assert_ne!(spoilt, EXPORT, "{right}");
-            let problems = problems(&spoilt).unwrap();
-            assert!(problems.iter().any(|found| found.contains(what)), "{what}: {problems:?}");
+            let corrupted = EXPORT.replacen(right, wrong, 1);
+            assert_ne!(corrupted, EXPORT, "{right}");
+            let problems = problems(&corrupted).unwrap();
+            assert!(
+                problems.iter().any(|found| found.contains(expected)),
+                "{expected}: {problems:?}"
+            );
         }
     }
 
     #[test]
-    fn half_an_export_and_no_export_are_told_apart_from_a_whole_one() {
+    fn incomplete_filtered_empty_and_newer_exports_are_rejected() {
         let half: Vec<_> = EXPORT.lines().take(3).collect();
         assert!(problems(&half.join("\n")).unwrap_err().to_string().contains("incomplete export"));
         let part = EXPORT.replacen("\"digest\":\"\"", "\"digest\":\"\",\"is_selection\":true", 1);
@@ -267,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn problems_are_stated_in_the_coin_of_the_export() {
+    fn problems_use_coin_of_export() {
         let coin = r#""digest":"","coin":{"name":"monero","symbol":"XMR","decimals":12}"#;
         let export = EXPORT.replacen(r#""digest":"""#, coin, 1);
         let found = problems(&export.replacen("-100", "-101", 1)).unwrap();

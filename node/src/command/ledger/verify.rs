@@ -14,9 +14,9 @@ use super::read_stopped;
 use crate::admin_client::{AdminClient, is_not_running};
 use crate::arguments::OutputFormat;
 use crate::config::{Config, environment};
+use crate::formatting::{sanitize, table};
 use crate::progress::Progress;
 use crate::verifier::NodeVerifier;
-use crate::words::{plain, table};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -68,7 +68,7 @@ async fn verify_running(
         std::future::pending().await
     };
     tokio::select! {
-        verified = client.get_slowly(request) => verified,
+        verified = client.get_long_running(request) => verified,
         never = watching => never,
     }
 }
@@ -76,7 +76,7 @@ async fn verify_running(
 pub(super) async fn archive(config_file: &Path, output: OutputFormat) -> anyhow::Result<ExitCode> {
     let config = Config::load_without_secrets(config_file, environment()?)?;
     let client = AdminClient::new(&config, config_file)?;
-    let status = match client.get_slowly(paths::ARCHIVE).await {
+    let status = match client.get_long_running(paths::ARCHIVE).await {
         Ok(At { value, .. }) => value,
         Err(error) if is_not_running(&error) => {
             read_stopped(&config, |view| stopped(&config).archive(view))?
@@ -106,13 +106,13 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
     let mut problems = String::new();
     for segment in &status.segments {
         rows.push([
-            plain(&segment.coin),
+            sanitize(&segment.coin),
             segment.number.to_string(),
-            plain(&segment.month),
-            plain(&segment.stage),
+            sanitize(&segment.month),
+            sanitize(&segment.stage),
             segment.size_bytes.to_string(),
         ]);
-        problems.extend(segment.problems.iter().map(|it| plain(it) + "\n"));
+        problems.extend(segment.problems.iter().map(|it| sanitize(it) + "\n"));
     }
     format!("directory {}\n{}{problems}", directory.display(), table(&rows))
 }

@@ -7,12 +7,12 @@ use raftpool_api::dto::admin::MoveRequest;
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::TypedAmount;
+use crate::amount::AmountInput;
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
 /// The ledger account that holds the miners' balances.
-const BALANCE: &str = "mature";
+const BALANCE_ACCOUNT: &str = "mature";
 
 /// Whose balance changes, by how much, and why.
 #[derive(Debug, Args)]
@@ -24,11 +24,11 @@ pub(crate) struct AdjustArgs {
     #[arg(value_parser = crate::arguments::address)]
     address: String,
     /// Amount to add, in atomic units or with the coin's symbol, such as "2.5 XEL"
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, group = "amount")]
-    credit: Option<TypedAmount>,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse, group = "amount")]
+    credit: Option<AmountInput>,
     /// Amount to subtract
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, group = "amount")]
-    debit: Option<TypedAmount>,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse, group = "amount")]
+    debit: Option<AmountInput>,
     /// Pool account that funds or receives the amount, as for `raftpool pool move`
     #[arg(long, value_name = "ACCOUNT", default_value = "fees_pplns")]
     account: String,
@@ -42,12 +42,12 @@ pub(crate) struct AdjustArgs {
 }
 
 pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let coin = client.coin();
     let (from, to, verb) = match args.credit {
-        Some(_) => (args.account.as_str(), BALANCE, "credited to"),
-        None => (BALANCE, args.account.as_str(), "debited from"),
+        Some(_) => (args.account.as_str(), BALANCE_ACCOUNT, "credited to"),
+        None => (BALANCE_ACCOUNT, args.account.as_str(), "debited from"),
     };
     let amount = args.credit.as_ref().or(args.debit.as_ref());
     let amount_atomic = amount.map_or(Ok(0), |amount| amount.atomic(coin.currency))?;

@@ -6,14 +6,14 @@ use anyhow::{Context, bail};
 use clap::Args;
 use raftpool_api::dto::admin::{PauseRequest, ReleaseRequest, Status};
 use raftpool_api::dto::payout::PayoutSummary;
-use raftpool_api::dto::rules::{AbandonRequest, DecisionRequest};
+use raftpool_api::dto::payout_rules::{AbandonRequest, DecisionRequest};
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
 use crate::arguments::{ChangeArgs, reason};
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::pluralize;
 use crate::system::user_name;
-use crate::words::counted;
 
 /// Which payout is decided about, and why.
 #[derive(Debug, Args)]
@@ -44,7 +44,7 @@ pub(crate) struct AbandonArgs {
 }
 
 pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let paused = client.post(paths::PAUSE, &request(args, "payouts paused")).await?;
     println!("payouts paused at log index {}", paused.index);
@@ -55,7 +55,7 @@ pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Res
 }
 
 pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let resumed = client.post(paths::RESUME, &request(args, "payouts resumed")).await?;
     println!("payouts resumed at log index {}", resumed.index);
@@ -67,7 +67,7 @@ fn request(args: &ChangeArgs, action: &str) -> PauseRequest {
 }
 
 pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let coin = client.coin();
     let status = client.get(paths::STATUS).await?.value;
@@ -86,7 +86,7 @@ pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::R
         "cancelled payout {} and returned {} to the balances of {}",
         open.id,
         coin.amount(open.debit_atomic),
-        counted(open.payees, "payee"),
+        pluralize(open.payees, "payee"),
     );
     if status.payouts_paused_reason.is_none() {
         println!(
@@ -97,9 +97,9 @@ pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::R
 }
 
 pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let payout_id = payout_of(&client, args.payout).await?;
+    let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "payout approved"),
@@ -123,9 +123,9 @@ pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::R
 }
 
 pub(super) async fn reject(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let payout_id = payout_of(&client, args.payout).await?;
+    let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "payout rejected"),
@@ -142,9 +142,9 @@ pub(super) async fn reject(args: &DecideArgs, option: &CoinOption) -> anyhow::Re
 }
 
 pub(super) async fn abandon(args: &AbandonArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
-    let payout_id = payout_of(&client, args.payout).await?;
+    let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = AbandonRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "payout abandoned"),
@@ -158,8 +158,8 @@ pub(super) async fn abandon(args: &AbandonArgs, option: &CoinOption) -> anyhow::
 }
 
 /// Returns the specified payout ID, or else the ID of the only open payout.
-async fn payout_of(client: &AdminClient, named: Option<u64>) -> anyhow::Result<u64> {
-    if let Some(id) = named {
+async fn resolve_payout_id(client: &AdminClient, explicit: Option<u64>) -> anyhow::Result<u64> {
+    if let Some(id) = explicit {
         return Ok(id);
     }
     let status = client.get(paths::STATUS).await?.value;
@@ -187,7 +187,7 @@ mod tests {
 
     use super::*;
 
-    fn meant(open: &[u64], id: Option<u64>) -> Result<Option<u64>, String> {
+    fn selected(open: &[u64], id: Option<u64>) -> Result<Option<u64>, String> {
         let payout = |id: &u64| {
             json!({
                 "id": id, "status": "reserved", "nonce": 0, "payees": 1, "debit_atomic": "2",
@@ -208,11 +208,11 @@ mod tests {
     }
 
     #[test]
-    fn a_decision_never_picks_one_of_several_open_payouts() {
-        assert_eq!(meant(&[], None), Ok(None));
-        assert_eq!(meant(&[3], None), Ok(Some(3)));
-        assert_eq!(meant(&[3, 4], Some(4)), Ok(Some(4)));
-        assert_eq!(meant(&[3, 4], Some(5)), Ok(None));
-        assert!(meant(&[3, 4], None).unwrap_err().contains("(3, 4)"));
+    fn payout_id_is_required_if_several_payouts_are_open() {
+        assert_eq!(selected(&[], None), Ok(None));
+        assert_eq!(selected(&[3], None), Ok(Some(3)));
+        assert_eq!(selected(&[3, 4], Some(4)), Ok(Some(4)));
+        assert_eq!(selected(&[3, 4], Some(5)), Ok(None));
+        assert!(selected(&[3, 4], None).unwrap_err().contains("(3, 4)"));
     }
 }

@@ -4,15 +4,15 @@ use std::fmt::Write;
 use std::path::PathBuf;
 
 use clap::Args;
-use raftpool_api::dto::rules::{History, HistoryEntry};
+use raftpool_api::dto::payout_rules::{History, HistoryEntry};
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
 use crate::arguments::OutputFormat;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, pluralize, sanitize};
 use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
-use crate::words::{ago, counted, plain};
 
 /// Which payouts are shown.
 #[derive(Debug, Args)]
@@ -34,34 +34,34 @@ pub(crate) struct HistoryArgs {
 }
 
 pub(super) async fn execute(args: &HistoryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let mut question = paths::PAYOUTS.with("limit", args.limit);
+    let mut request = paths::PAYOUTS.with("limit", args.limit);
     if let Some(before) = args.before {
-        question = question.with("before", before);
+        request = request.with("before", before);
     }
     if args.payees {
-        question = question.with("payees", 1);
+        request = request.with("payees", 1);
     }
-    let text = |answer: &At<History>| history(&answer.value, now_ms(), coin);
-    client.show(question, args.output, text).await
+    let text = |response: &At<History>| history(&response.value, now_ms(), coin);
+    client.show(request, args.output, text).await
 }
 
 /// Formats the payout history for display.
-fn history(answer: &History, now_ms: u64, coin: &PoolCoin) -> String {
+fn history(response: &History, now_ms: u64, coin: &PoolCoin) -> String {
     let mut lines = String::new();
-    if answer.payouts.items.is_empty() {
+    if response.payouts.items.is_empty() {
         lines += "no payouts\n";
     }
-    for payout in &answer.payouts.items {
+    for payout in &response.payouts.items {
         let summary = &payout.summary;
         // Writing to a string cannot fail.
         let _ = writeln!(
             lines,
             "{}, {}, {}, reserved {}",
             super::headline(summary, coin),
-            counted(summary.payees, "payee"),
+            pluralize(summary.payees, "payee"),
             coin.amount(summary.transfer_atomic),
             ago(summary.reserved_at_ms, now_ms),
         );
@@ -76,7 +76,7 @@ fn history(answer: &History, now_ms: u64, coin: &PoolCoin) -> String {
             );
         }
     }
-    if let Some(before) = answer.payouts.next_before {
+    if let Some(before) = response.payouts.next_before {
         let _ = writeln!(lines, "for older payouts, use --before {before}");
     }
     lines
@@ -87,7 +87,7 @@ fn details(payout: &HistoryEntry, coin: &PoolCoin) -> String {
     let summary = &payout.summary;
     if let Some(tx_hash) = summary.tx_hash {
         let depth = match payout.confirmations {
-            Some(count) => counted(count, "stable confirmation"),
+            Some(count) => pluralize(count, "stable confirmation"),
             None => "confirmations unknown, no daemon is responding".into(),
         };
         let fee = summary.fee_atomic.map(|fee| coin.amount(fee));
@@ -95,13 +95,13 @@ fn details(payout: &HistoryEntry, coin: &PoolCoin) -> String {
         let _ = writeln!(lines, "  {tx_hash}, fee {fee}, {depth}");
     }
     if let Some(author) = &payout.approved_by {
-        let _ = writeln!(lines, "  approved by {}", plain(author));
+        let _ = writeln!(lines, "  approved by {}", sanitize(author));
     }
     if summary.awaits_approval {
         lines += "  waiting for an operator's approval\n";
     }
     if let Some(reason) = &summary.release_reason {
-        let _ = writeln!(lines, "  reason: {}", plain(reason));
+        let _ = writeln!(lines, "  reason: {}", sanitize(reason));
     }
     lines
 }
@@ -113,15 +113,15 @@ mod tests {
     use super::*;
 
     fn payouts(items: &Value, next_before: Option<u64>) -> History {
-        let answer = json!({
+        let response = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "stable_topoheight": 90,
             "items": items, "next_before": next_before,
         });
-        serde_json::from_value(answer).unwrap()
+        serde_json::from_value(response).unwrap()
     }
 
     #[test]
-    fn a_history_shows_transaction_fee_confirmations_and_payees() {
+    fn history_shows_transaction_fee_confirmations_and_payees() {
         let hash = "ab".repeat(32);
         let items = json!([{
             "id": 2, "status": "confirmed", "nonce": 7, "payees": 1, "tx_hash": hash,

@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use raftpool_api::dto::rules::{Hold, HoldRequest};
+use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
 use raftpool_api::paths;
 use serde_json::json;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::arguments::{OutputFormat, QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, sanitize};
 use crate::system::{now_ms, user_name};
-use crate::words::{ago, plain};
 
 /// Which address, and why.
 #[derive(Debug, Args)]
@@ -31,7 +31,7 @@ pub(super) async fn hold(
     is_held: bool,
     option: &CoinOption,
 ) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let action = if is_held { "hold placed" } else { "hold removed" };
     let request = HoldRequest {
@@ -48,19 +48,19 @@ pub(super) async fn hold(
     Ok(())
 }
 
-pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let mut answer = client.get(paths::HOLDS).await?;
-    let mut all = std::mem::take(&mut answer.value.holds.items);
-    while let Some(after) = &answer.value.holds.next_after {
-        answer = client.get(paths::HOLDS.with("after", after)).await?;
-        all.append(&mut answer.value.holds.items);
+    let mut response = client.get(paths::HOLDS).await?;
+    let mut all = std::mem::take(&mut response.value.holds.items);
+    while let Some(after) = &response.value.holds.next_after {
+        response = client.get(paths::HOLDS.with("after", after)).await?;
+        all.append(&mut response.value.holds.items);
     }
-    answer.value.holds.items = all;
+    response.value.holds.items = all;
     match args.output {
-        OutputFormat::Text => print!("{}", hold_list(&answer.value.holds.items, now_ms())),
-        OutputFormat::Json => println!("{:#}", json!(answer)),
+        OutputFormat::Text => print!("{}", hold_list(&response.value.holds.items, now_ms())),
+        OutputFormat::Json => println!("{:#}", json!(response)),
     }
     Ok(())
 }
@@ -70,7 +70,7 @@ fn hold_list(holds: &[Hold], now_ms: u64) -> String {
         return "no address is on hold\n".into();
     }
     let line = |hold: &Hold| {
-        let (author, reason) = (plain(&hold.author), plain(&hold.reason));
+        let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
         let since = ago(hold.since_ms, now_ms);
         format!("{}: held by {author} {since}: {reason}\n", hold.address)
     };
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn held_addresses_are_told_with_who_holds_them_and_why() {
+    fn hold_list_shows_author_and_reason() {
         let hold = Hold {
             address: "xel:a".into(),
             reason: "looked\u{7}at".into(),

@@ -23,9 +23,9 @@ pub(crate) struct ProofArgs {
 }
 
 pub(super) async fn execute(args: &ProofArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let request = paths::PAYMENT_PROOF.of(&args.payout.to_string());
+    let request = paths::PAYMENT_PROOF.with_segment(&args.payout.to_string());
     let text = |response: &At<PaymentProof>| {
         let PaymentProof { tx_hash, tx_key, .. } = &response.value;
         format!("transaction: {tx_hash}\ntransaction key: {tx_key}\n")

@@ -9,14 +9,14 @@ use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, Stat
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::TypedAmount;
+use crate::amount::AmountInput;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::sanitize;
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
-use crate::words::plain;
 
 /// Exit code when the ledger cannot be reconciled yet.
-const EXIT_IN_THE_WAY: u8 = 2;
+const EXIT_BLOCKED: u8 = 2;
 
 /// How restored books are compared with the chain.
 #[derive(Debug, Args)]
@@ -31,7 +31,7 @@ pub(crate) struct ReconcileArgs {
     reason: Option<String>,
     /// The payee of a transfer that is unknown or wrongly guessed; repeat for each transfer
     #[arg(long, value_name = "HASH:ADDRESS:AMOUNT", requires = "apply", value_parser = transfer)]
-    paid: Vec<TypedTransfer>,
+    paid: Vec<TransferArg>,
     /// Record a transaction with unknown payees without charging any miner
     #[arg(long, value_name = "HASH", requires = "apply")]
     write_off: Vec<String>,
@@ -39,14 +39,14 @@ pub(crate) struct ReconcileArgs {
 
 /// A value of `--paid`.
 #[derive(Debug, Clone)]
-struct TypedTransfer {
+struct TransferArg {
     tx_hash: String,
     address: String,
-    amount: TypedAmount,
+    amount: AmountInput,
 }
 
-impl TypedTransfer {
-    fn stated(&self, coin: &PoolCoin) -> anyhow::Result<StatedTransfer> {
+impl TransferArg {
+    fn to_request(&self, coin: &PoolCoin) -> anyhow::Result<StatedTransfer> {
         Ok(StatedTransfer {
             tx_hash: self.tx_hash.clone(),
             address: self.address.clone(),
@@ -55,38 +55,38 @@ impl TypedTransfer {
     }
 }
 
-fn transfer(text: &str) -> Result<TypedTransfer, String> {
+fn transfer(text: &str) -> Result<TransferArg, String> {
     let expected = "expected HASH:ADDRESS:AMOUNT";
     let (tx_hash, rest) = text.split_once(':').ok_or(expected)?;
     let (address, amount) = rest.rsplit_once(':').ok_or(expected)?;
-    Ok(TypedTransfer {
+    Ok(TransferArg {
         tx_hash: tx_hash.to_owned(),
         address: address.trim().to_owned(),
-        amount: TypedAmount::parse(amount).map_err(|error| error.to_string())?,
+        amount: AmountInput::parse(amount).map_err(|error| error.to_string())?,
     })
 }
 
 pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
-    let paid = args.paid.iter().map(|transfer| transfer.stated(coin));
+    let paid = args.paid.iter().map(|transfer| transfer.to_request(coin));
     let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
-    let found = client.get(paths::RECONCILIATION).await?.value;
-    print_finding(&found, coin);
-    if !found.problems.is_empty() {
+    let findings = client.get(paths::RECONCILIATION).await?.value;
+    print_findings(&findings, coin);
+    if !findings.problems.is_empty() {
         println!(
             "nothing was changed; run the command again when reconciliation is no longer blocked"
         );
-        return Ok(ExitCode::from(EXIT_IN_THE_WAY));
+        return Ok(ExitCode::from(EXIT_BLOCKED));
     }
     if !args.apply {
-        if found.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
+        if findings.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
             println!("these transactions cannot be recorded until their unknown payees are stated");
         }
         println!(
             "{}",
-            match (!found.spends.is_empty(), found.is_wanted) {
+            match (!findings.spends.is_empty(), findings.is_wanted) {
                 (true, _) =>
                     "nothing was changed; to record these transactions, add --apply --reason TEXT",
                 (false, true) =>
@@ -110,22 +110,22 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_finding(found: &Reconciliation, coin: &PoolCoin) {
+fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
     if coin.shows_nonces() {
         println!(
             "next nonce: {} in the ledger, {} in stable blocks, {} at the chain tip",
-            found.books_nonce, found.stable_nonce, found.top_nonce
+            findings.books_nonce, findings.stable_nonce, findings.top_nonce
         );
     }
     println!(
         "the wallet holds {}, the ledger owes {}",
-        coin.amount(found.wallet_atomic),
-        coin.amount(found.owed_atomic)
+        coin.amount(findings.wallet_atomic),
+        coin.amount(findings.owed_atomic)
     );
-    if found.spends.is_empty() {
+    if findings.spends.is_empty() {
         println!("no executed transaction is missing from the ledger");
     }
-    for spend in &found.spends {
+    for spend in &findings.spends {
         let nonce = match coin.shows_nonces() {
             true => format!(" with nonce {}", spend.nonce),
             false => String::new(),
@@ -139,11 +139,11 @@ fn print_finding(found: &Reconciliation, coin: &PoolCoin) {
         );
         print_payees(spend, coin);
     }
-    for unbooked in &found.unbooked {
-        println!("nothing to record: {}", plain(unbooked));
+    for note in &findings.unbooked {
+        println!("nothing to record: {}", sanitize(note));
     }
-    for problem in &found.problems {
-        println!("blocked: {}", plain(problem));
+    for problem in &findings.problems {
+        println!("blocked: {}", sanitize(problem));
     }
 }
 
@@ -162,7 +162,7 @@ fn print_payees(spend: &Spend, coin: &PoolCoin) {
         if let Some(guessed) = uncertain.find(|it| it.guess.as_ref() == Some(&payee.address)) {
             println!(
                 "    guessed from the data {}: if the payee is wrong, name it with --paid",
-                plain(&guessed.data)
+                sanitize(&guessed.data)
             );
         }
     }
@@ -171,7 +171,7 @@ fn print_payees(spend: &Spend, coin: &PoolCoin) {
             "  {} to an unknown integrated address of {} with the data {}: name it with --paid",
             coin.amount(unknown.amount_atomic),
             unknown.address,
-            plain(&unknown.data)
+            sanitize(&unknown.data)
         );
         for candidate in &unknown.candidates {
             println!("    candidate: {candidate}");

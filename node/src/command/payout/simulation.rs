@@ -3,47 +3,47 @@
 use std::fmt::Write;
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::names::LeftOutReason;
-use raftpool_api::dto::rules::{LeftOut, Simulation};
+use raftpool_api::dto::enums::LeftOutReason;
+use raftpool_api::dto::payout_rules::{LeftOut, Simulation};
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::arguments::LookArgs;
+use crate::arguments::QueryArgs;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{pluralize, sanitize};
 use crate::pool_coin::PoolCoin;
-use crate::words::{counted, plain};
 
-pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let text = |answer: &At<Simulation>| simulation(&answer.value, coin);
+    let text = |response: &At<Simulation>| simulation(&response.value, coin);
     client.show(paths::SIMULATION, args.output, text).await
 }
 
 /// Formats a simulated payout run for display.
-fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
-    let mut lines = match answer.payees.len() {
+fn simulation(response: &Simulation, coin: &PoolCoin) -> String {
+    let mut lines = match response.payees.len() {
         0 => "no miner would be paid\n".to_owned(),
         count => format!(
             "{} would be paid, with {} debited in total\n",
-            counted(count, "payee"),
-            coin.amount(answer.debit_atomic)
+            pluralize(count, "payee"),
+            coin.amount(response.debit_atomic)
         ),
     };
-    for obstacle in &answer.obstacles {
+    for blocker in &response.obstacles {
         // Writing to a string cannot fail.
-        let _ = writeln!(lines, "blocked: {}", plain(obstacle));
+        let _ = writeln!(lines, "blocked: {}", sanitize(blocker));
     }
-    if answer.needs_approval {
+    if response.needs_approval {
         lines += "the payout would wait for an operator's approval\n";
     }
-    let budget = answer.pool_fee_budget_atomic;
+    let budget = response.pool_fee_budget_atomic;
     if budget != Decimal(0) {
         let _ =
             writeln!(lines, "the pool would set {} aside for the network fee", coin.amount(budget));
     }
-    for payee in &answer.payees {
+    for payee in &response.payees {
         let _ = writeln!(
             lines,
             "  pay {}: {} ({} debited)",
@@ -52,32 +52,37 @@ fn simulation(answer: &Simulation, coin: &PoolCoin) -> String {
             coin.amount(payee.debit_atomic),
         );
     }
-    for left in &answer.left_out {
-        let balance = coin.amount(left.balance_atomic);
-        let _ = writeln!(lines, "  skip {}: {balance}, {}", left.address, why(left, coin));
+    for skipped in &response.left_out {
+        let balance = coin.amount(skipped.balance_atomic);
+        let _ = writeln!(
+            lines,
+            "  skip {}: {balance}, {}",
+            skipped.address,
+            skip_reason(skipped, coin)
+        );
     }
-    for (reason, count) in &answer.left_out_counts {
+    for (reason, count) in &response.left_out_counts {
         let _ = writeln!(lines, "{count} skipped: {}", reason.replace('_', " "));
     }
-    if !answer.is_complete {
+    if !response.is_complete {
         lines += "the result is incomplete: there are too many miners to check them all\n";
     }
-    if !answer.is_leading {
+    if !response.is_leading {
         lines += "this node is not the leader, so it does not know which payees the wallet \
                   rejected recently\n";
     }
     lines
 }
 
-fn why(left: &LeftOut, coin: &PoolCoin) -> String {
-    let reason = left.reason.as_str().replace('_', " ");
-    match &left.detail {
-        Some(detail) if left.reason == LeftOutReason::BelowThreshold => {
+fn skip_reason(skipped: &LeftOut, coin: &PoolCoin) -> String {
+    let reason = skipped.reason.as_str().replace('_', " ");
+    match &skipped.detail {
+        Some(detail) if skipped.reason == LeftOutReason::BelowThreshold => {
             let threshold = detail.parse::<u128>();
             let threshold = threshold.map_or_else(|_| coin.unknown_amount(), |it| coin.amount(it));
             format!("{reason} of {threshold}")
         }
-        Some(detail) => format!("{reason}: {}", plain(detail)),
+        Some(detail) => format!("{reason}: {}", sanitize(detail)),
         None => reason,
     }
 }
@@ -89,8 +94,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_simulation_says_who_would_be_paid_and_who_not_and_why() {
-        let answer = json!({
+    fn simulation_lists_payees_and_skipped_miners_with_reasons() {
+        let response = json!({
             "obstacles": ["payouts are paused: r"], "needs_approval": true,
             "debit_atomic": "500", "pool_fee_budget_atomic": "9",
             "payees": [{"address": "xel:a", "debit_atomic": "500", "transfer_atomic": "490"}],
@@ -101,9 +106,9 @@ mod tests {
             ],
             "left_out_counts": {"held": 1}, "is_complete": true, "is_leading": false,
         });
-        let answer = serde_json::from_value(answer).unwrap();
+        let response = serde_json::from_value(response).unwrap();
         assert_eq!(
-            simulation(&answer, &PoolCoin::default()),
+            simulation(&response, &PoolCoin::default()),
             "1 payee would be paid, with 0.00000500 XEL debited in total\n\
              blocked: payouts are paused: r\n\
              the payout would wait for an operator's approval\n\

@@ -3,20 +3,20 @@
 use std::fmt::Write;
 
 use raftpool_api::dto::admin::{Approval, Status};
-use raftpool_api::dto::change::ChangeByHand;
+use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
-use raftpool_api::dto::rules::NonceInsight;
+use raftpool_api::dto::payout_rules::NonceInsight;
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::arguments::LookArgs;
+use crate::arguments::QueryArgs;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, duration, pluralize, sanitize};
 use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
-use crate::words::{ago, counted, duration, plain};
 
-pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |status: &At<Status>| describe(status, now_ms(), coin);
@@ -24,9 +24,9 @@ pub(super) async fn execute(args: &LookArgs, option: &CoinOption) -> anyhow::Res
 }
 
 /// Formats the payout status for display.
-fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
-    let status = &answer.value;
-    let message = |text: &str| coin.qualify_commands(&plain(text));
+fn describe(response: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
+    let status = &response.value;
+    let message = |text: &str| coin.qualify_commands(&sanitize(text));
     let mut lines = Vec::new();
     lines.push(match &status.payouts_paused_reason {
         Some(reason) => ("payouts", format!("paused: {}", message(reason))),
@@ -40,7 +40,7 @@ fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
     lines.extend(describe_open(status, now_ms, coin));
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
-        let blocks = counted(strays, "unacknowledged stray block");
+        let blocks = pluralize(strays, "unacknowledged stray block");
         let advice = format!("{blocks}: see {}", coin.command("block list-stray"));
         lines.push(("strays", advice));
     }
@@ -52,11 +52,11 @@ fn describe(answer: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
                 "threshold {}, minimum interval {}, up to {} per payout",
                 coin.amount(settings.payout_threshold_atomic),
                 duration(settings.payout_interval_ms),
-                counted(coin.payees_max(settings.payout_payees_max), "payee"),
+                pluralize(coin.payees_max(settings.payout_payees_max), "payee"),
             ),
         ));
     }
-    lines.push(("as of", describe_source(answer)));
+    lines.push(("as of", describe_source(response)));
     let changes = status.changes.iter();
     lines.extend(changes.map(|change| ("changed", describe_change(change, now_ms, coin))));
     lines.iter().fold(String::new(), |mut text, (name, value)| {
@@ -87,13 +87,13 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
         let id = open.summary.id;
         lines.push(("open", describe_payout(&open.summary, now_ms, coin)));
         if open.summary.awaits_approval {
-            let whose = match (needed, approvals.len()) {
+            let required = match (needed, approvals.len()) {
                 (0 | 1, _) => "an operator's approval",
                 (_, 0) => "approval by two operators",
                 _ => "a second operator's approval",
             };
             let commands = coin.approve_or_reject(id, status.open_payouts.len());
-            lines.push(("  needs", format!("{whose}: {commands}")));
+            lines.push(("  needs", format!("{required}: {commands}")));
         }
         lines.extend(describe_progress(open, approvals, now_ms, coin));
         let nonce = status.nonce.as_ref().filter(|nonce| nonce.payout_id == id);
@@ -106,7 +106,7 @@ fn describe_payout(payout: &PayoutSummary, now_ms: u64, coin: &PoolCoin) -> Stri
     format!(
         "{}, {}, {}, reserved {}",
         super::headline(payout, coin),
-        counted(payout.payees, "payee"),
+        pluralize(payout.payees, "payee"),
         coin.amount(payout.debit_atomic),
         ago(payout.reserved_at_ms, now_ms),
     )
@@ -121,7 +121,7 @@ fn describe_progress(
 ) -> Vec<Line> {
     let mut lines = Vec::new();
     for approval in approvals {
-        let (author, reason) = (plain(&approval.author), plain(&approval.reason));
+        let (author, reason) = (sanitize(&approval.author), sanitize(&approval.reason));
         let when = ago(approval.approved_at_ms, now_ms);
         lines.push(("  review", format!("approved by {author} {when}: {reason}")));
     }
@@ -137,12 +137,12 @@ fn describe_nonce(nonce: &NonceInsight, now_ms: u64, coin: &PoolCoin) -> Option<
         let text = format!("permanently superseded by another transaction: see {abandon}");
         return nonce.is_used_by_another.then_some(("  chain", text));
     }
-    let verdict = match nonce.is_used_by_another {
+    let usage = match nonce.is_used_by_another {
         true => format!("permanently used by another transaction: see {abandon}"),
         false => "not known to be used by another transaction".to_owned(),
     };
     let (top, stable) = (nonce.top_nonce, nonce.stable_nonce);
-    let text = format!("{verdict} (next {top}, stable {stable}, seen {when})");
+    let text = format!("{usage} (next {top}, stable {stable}, seen {when})");
     Some(("  nonce", text))
 }
 
@@ -154,27 +154,27 @@ fn describe_variant(variant: &Variant, coin: &PoolCoin) -> String {
     }
 }
 
-fn describe_source(answer: &At<Status>) -> String {
-    let source = &answer.value.source;
+fn describe_source(response: &At<Status>) -> String {
+    let source = &response.value.source;
     let certainty = match source.is_current {
         true => "confirmed by the leader",
         false => "NOT confirmed by a leader: the data may be stale, and changes are not possible",
     };
-    let (index, node) = (answer.index, source.node_id);
+    let (index, node) = (response.index, source.node_id);
     format!("log index {index} on node {node}, {certainty}")
 }
 
 fn describe_change(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
-    let about = match coin.subject_of(change).as_deref().map(plain) {
-        Some(about) if !about.is_empty() => format!(" ({about})"),
+    let subject = match coin.subject_of(change).as_deref().map(sanitize) {
+        Some(subject) if !subject.is_empty() => format!(" ({subject})"),
         _ => String::new(),
     };
     format!(
-        "{}{about} by {} {}: {}",
+        "{}{subject} by {} {}: {}",
         change.change.as_str().replace('_', " "),
-        plain(&change.author),
+        sanitize(&change.author),
         ago(change.time_ms, now_ms),
-        plain(&change.reason),
+        sanitize(&change.reason),
     )
 }
 
@@ -185,18 +185,18 @@ mod tests {
     use super::*;
 
     fn status(is_current: bool, rest: &Value) -> At<Status> {
-        let mut answer = json!({
+        let mut response = json!({
             "index": 17, "ledger_time_ms": 1, "node_id": 1, "leader_id": 1, "term": 1,
             "is_current": is_current, "stray_blocks": {"kept": 3, "unacknowledged": 2},
             "changes": [],
         });
         let fields = rest.as_object().unwrap().clone();
-        answer.as_object_mut().unwrap().extend(fields);
-        serde_json::from_value(answer).unwrap()
+        response.as_object_mut().unwrap().extend(fields);
+        serde_json::from_value(response).unwrap()
     }
 
     #[test]
-    fn a_status_says_what_is_paused_open_and_changed() {
+    fn status_shows_pause_reason_open_payout_and_changes() {
         let hash = "ab".repeat(32);
         let status = status(
             true,
@@ -249,11 +249,11 @@ mod tests {
     }
 
     #[test]
-    fn a_monero_status_has_its_payee_limit_units_and_commands() {
-        let change = |change: &str, about: &str| {
+    fn monero_status_uses_monero_payee_limit_units_and_commands() {
+        let change = |change: &str, subject: &str| {
             json!({
                 "index": 9, "time_ms": 0, "author": "eve", "reason": "r", "change": change,
-                "about": about,
+                "about": subject,
             })
         };
         let fields = json!({
@@ -284,14 +284,14 @@ mod tests {
     }
 
     #[test]
-    fn a_status_without_a_leader_says_that_it_may_be_old() {
+    fn status_without_leader_warns_of_stale_data() {
         let text = describe(&status(false, &json!({"open_payout": null})), 0, &PoolCoin::default());
         assert!(text.contains("NOT confirmed by a leader"), "{text}");
         assert!(text.contains("open      no payout\n"), "{text}");
     }
 
     #[test]
-    fn another_coins_status_lists_every_open_payout_without_nonces() {
+    fn non_default_coin_status_lists_all_open_payouts_without_nonces() {
         let hash = "ab".repeat(32);
         let payout = |id: u64, variants: Value| {
             json!({

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use raftpool_api::dto::admin::{MoveRequest, ReverseRequest};
-use raftpool_api::dto::books::AccountsAndReserve;
+use raftpool_api::dto::ledger_accounts::AccountsAndReserve;
 use raftpool_api::{At, paths};
 
 use crate::admin_client::AdminClient;
-use crate::amount::TypedAmount;
-use crate::arguments::LookArgs;
+use crate::amount::AmountInput;
+use crate::arguments::QueryArgs;
 use crate::coin_option::{Access, CoinOption};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
@@ -32,8 +32,8 @@ pub(crate) struct MoveArgs {
     #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address)]
     miner: Option<String>,
     /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    amount: TypedAmount,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    amount: AmountInput,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -54,16 +54,16 @@ pub(crate) struct ReverseArgs {
     reason: String,
 }
 
-pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let text = |answer: &At<AccountsAndReserve>| account_listing(&answer.value, coin);
+    let text = |response: &At<AccountsAndReserve>| account_listing(&response.value, coin);
     client.show(paths::ACCOUNTS, args.output, text).await
 }
 
 pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let coin = client.coin();
     let amount_atomic = args.amount.atomic(coin.currency)?;
@@ -77,22 +77,22 @@ pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::
         is_forced: args.force,
     };
     let changed = client.post(paths::MOVE_FUNDS, &request).await?;
-    let named = |account: &str| match &args.miner {
+    let label = |account: &str| match &args.miner {
         Some(miner) if account == "mature" => miner.clone(),
         _ => account.to_owned(),
     };
     println!(
         "{} moved from {} to {} at log index {}",
         coin.amount(amount_atomic),
-        named(&args.from),
-        named(&args.to),
+        label(&args.from),
+        label(&args.to),
         changed.index
     );
     Ok(())
 }
 
 pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let request =
         ReverseRequest { author: user_name(), reason: args.reason.clone(), index: args.index };
@@ -102,16 +102,16 @@ pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::
 }
 
 /// Formats one line per account, followed by the reserve's risk of depletion.
-fn account_listing(answer: &AccountsAndReserve, coin: &PoolCoin) -> String {
+fn account_listing(response: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
-    for account in &answer.accounts {
+    for account in &response.accounts {
         let name = account.account.as_str();
         let amount = account.amount_atomic.parse::<i128>();
         let amount = amount.map_or_else(|_| coin.unknown_amount(), |it| coin.signed_amount(it));
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{name:<18} {amount:>26}");
     }
-    if let Some(reserve) = &answer.reserve {
+    if let Some(reserve) = &response.reserve {
         let required = match reserve.required_atomic {
             None => "no reserve is sufficient because a scheme has no fee".to_owned(),
             Some(required) => format!("{} required", coin.amount(required)),
@@ -134,8 +134,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_keep_their_sign_and_ruin_is_in_percent() {
-        let answer = json!({
+    fn listing_shows_signed_amounts_and_ruin_probability_in_percent() {
+        let response = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true,
             "accounts": [
                 {"account": "income", "amount_atomic": "-150000001"},
@@ -146,8 +146,8 @@ mod tests {
                 "ruin_per_million": 1234, "expected_income_atomic": "1", "blocks": 20,
             },
         });
-        let answer = serde_json::from_value(answer).unwrap();
-        let text = account_listing(&answer, &PoolCoin::default());
+        let response = serde_json::from_value(response).unwrap();
+        let text = account_listing(&response, &PoolCoin::default());
         assert!(text.contains("-1.50000001 XEL"), "{text}");
         assert!(text.contains("low, 2.00000000 XEL required"), "{text}");
         assert!(text.contains("0.1234 %"), "{text}");

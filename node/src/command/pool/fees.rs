@@ -9,7 +9,7 @@ use raftpool_api::dto::finance::WithdrawRequest;
 use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
-use crate::amount::TypedAmount;
+use crate::amount::AmountInput;
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
@@ -23,15 +23,15 @@ pub(crate) struct WithdrawArgs {
     address: String,
     /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"; the default is all
     /// available fees
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    amount: Option<TypedAmount>,
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    amount: Option<AmountInput>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
 }
 
 pub(super) async fn withdraw(args: &WithdrawArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Financial).await?;
     let coin = client.coin();
     let amount = args.amount.as_ref().map(|it| it.atomic(coin.currency));

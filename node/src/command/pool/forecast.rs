@@ -8,7 +8,10 @@ use raftpool_api::paths;
 use crate::admin_client::AdminClient;
 use crate::pool_coin::PoolCoin;
 
-pub(super) async fn tell(client: &AdminClient, settings: AdminSettings) -> anyhow::Result<()> {
+pub(super) async fn print_estimate(
+    client: &AdminClient,
+    settings: AdminSettings,
+) -> anyhow::Result<()> {
     println!("\nEstimated cost of these incentives over the last 30 full days:");
     let request = ForecastRequest { settings };
     loop {
@@ -50,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cost_is_listed_as_the_manual_shows_it() {
+    fn cost_listing_matches_manual() {
         let cost = json!({
             "fees_atomic": "120000000000", "rebates_atomic": "15000000000",
             "commissions_atomic": "600000000", "pot_atomic": "5250000000",

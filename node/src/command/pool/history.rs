@@ -4,33 +4,33 @@ use std::fmt::Write;
 
 use clap::Args;
 use raftpool_api::dto::admin::AdminSettings;
-use raftpool_api::dto::change::ChangeByHand;
+use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::paths;
 use serde_json::json;
 
 use super::settings::{difference, listing};
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, pluralize, sanitize};
 use crate::pool_coin::PoolCoin;
 use crate::system::now_ms;
-use crate::words::{ago, counted, plain};
 
-const PAGE: u8 = 100;
+const PAGE_SIZE: u8 = 100;
 
 /// How far to look back.
 #[derive(Debug, Args)]
 pub(crate) struct ChangesArgs {
     /// Which node to ask, and how to show it
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
     /// Maximum number of changes to list
     #[arg(long, value_name = "NUMBER", default_value_t = 20)]
     limit: usize,
 }
 
 pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.look.config)?;
+    let client = AdminClient::from_config_file(&args.look.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
     // arbitrarily far back.
@@ -42,7 +42,7 @@ pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::
         OutputFormat::Json => println!("{:#}", json!(changes[..shown])),
     }
     if shown < entries.len() && matches!(args.look.output, OutputFormat::Text) {
-        let older = counted(entries.len() - shown, "older change");
+        let older = pluralize(entries.len() - shown, "older change");
         println!("{older} not shown; raise --limit to see more");
     }
     Ok(())
@@ -56,14 +56,14 @@ pub(super) async fn all_changes(
     let mut changes = Vec::new();
     let mut before = None;
     loop {
-        let mut question = paths::CHANGES.with("limit", PAGE);
+        let mut request = paths::CHANGES.with("limit", PAGE_SIZE);
         if let Some(search) = search {
-            question = question.with("search", search);
+            request = request.with("search", search);
         }
         if let Some(before) = before {
-            question = question.with("before", before);
+            request = request.with("before", before);
         }
-        let page = client.get(question).await?.value;
+        let page = client.get(request).await?.value;
         changes.extend(page.items);
         before = page.next_before;
         if before.is_none() {
@@ -76,19 +76,19 @@ pub(super) async fn all_changes(
 /// newest first.
 fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec<String> {
     let mut entries = Vec::with_capacity(changes.len());
-    let mut present: Option<&AdminSettings> = None;
+    let mut previous: Option<&AdminSettings> = None;
     for change in changes.iter().rev() {
         let mut entry = headline(change, now_ms, coin);
         if let Some(settings) = &change.settings {
-            let lines = match present {
+            let lines = match previous {
                 None => listing(settings, coin),
-                Some(present) => difference(present, settings, coin),
+                Some(previous) => difference(previous, settings, coin),
             };
             for line in lines.lines() {
                 // Writing to a string cannot fail.
                 let _ = writeln!(entry, "    {line}");
             }
-            present = Some(settings);
+            previous = Some(settings);
         }
         entries.push(entry);
     }
@@ -97,17 +97,17 @@ fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec
 }
 
 fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
-    let about = coin.subject_of(change);
-    let about = about.map_or_else(String::new, |about| format!(" ({})", plain(&about)));
+    let subject = coin.subject_of(change);
+    let subject = subject.map_or_else(String::new, |subject| format!(" ({})", sanitize(&subject)));
     let reversed = change.reversed_at_index;
     let reversed = reversed.map_or_else(String::new, |at| format!("; reversed at log index {at}"));
     format!(
-        "{} at log index {}: {}{about} by {}: {}{reversed}\n",
+        "{} at log index {}: {}{subject} by {}: {}{reversed}\n",
         ago(change.time_ms, now_ms),
         change.index,
         change.change.as_str().replace('_', " "),
-        plain(&change.author),
-        plain(&change.reason),
+        sanitize(&change.author),
+        sanitize(&change.reason),
     )
 }
 
@@ -119,7 +119,7 @@ mod tests {
     use crate::config::{Config, EXAMPLE};
 
     #[test]
-    fn a_change_of_settings_is_told_by_what_it_replaced() {
+    fn settings_change_is_shown_as_diff_from_previous_settings() {
         let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
         let settings = config.raw.ledger_settings().unwrap();
         let first = AdminSettings::from(settings);

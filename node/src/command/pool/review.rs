@@ -1,30 +1,30 @@
 //! The warnings of `raftpool pool apply`.
 
 use raftpool_api::dto::admin::AdminSettings;
-use raftpool_api::dto::change::ChangeByHand;
+use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::finance::ReviewRequest;
 use raftpool_api::paths;
 
 use super::history::all_changes;
 use crate::admin_client::AdminClient;
+use crate::formatting::sanitize;
 use crate::pool_coin::PoolCoin;
-use crate::words::plain;
 
 /// Prints the warnings about a change. They are advisory, so the change proceeds even if the node
 /// cannot provide them, for example because it runs an earlier release.
-pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
-    let settings = wanted.clone();
+pub(super) async fn warn(client: &AdminClient, proposed: &AdminSettings) {
+    let settings = proposed.clone();
     let request = ReviewRequest { settings };
     let mut warnings = match client.post(paths::REVIEW_SETTINGS, &request).await {
         Ok(review) => review.value.warnings,
         Err(error) => vec![format!("cannot check these settings for mistakes: {error}")],
     };
     match all_changes(client, Some("settings_changed")).await {
-        Ok(changes) => warnings.extend(undone_panel_changes(&changes, wanted, client.coin())),
+        Ok(changes) => warnings.extend(undone_panel_changes(&changes, proposed, client.coin())),
         Err(error) => warnings.push(format!("cannot check for admin panel changes: {error}")),
     }
     for warning in warnings {
-        println!("warning: {}", plain(&warning));
+        println!("warning: {}", sanitize(&warning));
     }
 }
 
@@ -32,13 +32,13 @@ pub(super) async fn warn(client: &AdminClient, wanted: &AdminSettings) {
 /// overwritten. `changes` must be ordered newest first.
 fn undone_panel_changes(
     changes: &[ChangeByHand],
-    wanted: &AdminSettings,
+    proposed: &AdminSettings,
     coin: &PoolCoin,
 ) -> Vec<String> {
     let history: Vec<(&ChangeByHand, &AdminSettings)> =
         changes.iter().filter_map(|change| Some((change, change.settings.as_ref()?))).collect();
     let mut warnings = Vec::new();
-    for (key, value) in &wanted.0 {
+    for (key, value) in &proposed.0 {
         let mut steps = history.iter().zip(history.iter().skip(1));
         let last = steps.find(|((_, after), (_, before))| after.0.get(key) != before.0.get(key));
         if let Some(((change, after), _)) = last
@@ -80,8 +80,8 @@ mod tests {
             change(1, None, [0, 0, 0]),
         ]);
         let changes: Vec<ChangeByHand> = serde_json::from_value(changes).unwrap();
-        let wanted = serde_json::from_value(settings([0, 0, 1])).unwrap();
-        let warnings = undone_panel_changes(&changes, &wanted, &PoolCoin::default());
+        let proposed = serde_json::from_value(settings([0, 0, 1])).unwrap();
+        let warnings = undone_panel_changes(&changes, &proposed, &PoolCoin::default());
         assert_eq!(warnings.len(), 1, "{warnings:?}");
         assert!(warnings[0].contains("settings.a that ann made in the admin panel at log index 2"));
     }

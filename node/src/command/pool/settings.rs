@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::{forecast, review};
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::arguments::{OutputFormat, QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
 use crate::pool_coin::PoolCoin;
@@ -22,7 +22,7 @@ use crate::system::user_name;
 
 /// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
 /// [`NEVER`] instead.
-const APPROVAL: &str = "payout_approval_above_atomic";
+const APPROVAL_KEY: &str = "payout_approval_above_atomic";
 const NEVER: &str = "never";
 
 /// Which settings, and why.
@@ -41,14 +41,14 @@ pub(crate) struct ApplyArgs {
     dry_run: bool,
 }
 
-pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let answer = client.get(paths::SETTINGS).await?;
+    let response = client.get(paths::SETTINGS).await?;
     match args.output {
-        OutputFormat::Text => print!("{}", settings_in_force(answer, coin)?),
-        OutputFormat::Json => println!("{:#}", json!(answer)),
+        OutputFormat::Text => print!("{}", describe_current(response, coin)?),
+        OutputFormat::Json => println!("{:#}", json!(response)),
     }
     Ok(())
 }
@@ -59,33 +59,33 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let client = AdminClient::new(&config, &args.config)?;
     let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
     let coin = client.coin();
-    let present = in_force(client.get(paths::SETTINGS).await?.value)?;
+    let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
     let configured = config.coin(Some(&coin.name))?.ledger_settings()?;
     let has_incentives = configured.incentives.is_some();
-    let wanted = for_node(configured.into(), &present)?;
-    let changes = difference(&present, &wanted, coin);
+    let proposed = for_node(configured.into(), &current)?;
+    let changes = difference(&current, &proposed, coin);
     print!("{changes}");
-    let are_new = wanted.0.get("incentives") != present.0.get("incentives");
-    if has_incentives && (are_new || args.dry_run) {
-        forecast::tell(&client, wanted.clone()).await?;
+    let incentives_changed = proposed.0.get("incentives") != current.0.get("incentives");
+    if has_incentives && (incentives_changed || args.dry_run) {
+        forecast::print_estimate(&client, proposed.clone()).await?;
     }
     if changes.is_empty() {
         println!("nothing to change: the settings in {file} are already in effect");
         return Ok(());
     }
-    review::warn(&client, &wanted).await;
+    review::warn(&client, &proposed).await;
     if args.dry_run {
         println!("nothing was changed: this is a dry run");
         return Ok(());
     }
-    if !args.yes && !is_confirmed()? {
+    if !args.yes && !prompt_confirmation()? {
         bail!("nothing was changed");
     }
     let request = SettingsRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), "settings changed"),
-        settings: wanted,
-        replaces: Some(present),
+        settings: proposed,
+        replaces: Some(current),
     };
     let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
     println!("applied the settings from {file} at log index {}", changed.index);
@@ -94,94 +94,94 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
 
 /// Adapts the settings to a node that may run another version. Settings that only the node supports
 /// keep their current values.
-fn for_node(mut wanted: AdminSettings, present: &AdminSettings) -> anyhow::Result<AdminSettings> {
+fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
     for (name, unset) in AdminSettings::from(Settings::default()).0 {
-        if !present.0.contains_key(&name) && wanted.0.remove(&name) != Some(unset) {
+        if !current.0.contains_key(&name) && proposed.0.remove(&name) != Some(unset) {
             bail!("the node does not support settings.{name}: upgrade it first");
         }
     }
-    Ok(wanted.keeping(present))
+    Ok(proposed.with_newer_keys_from(current))
 }
 
-fn in_force(answer: SettingsInForce) -> anyhow::Result<AdminSettings> {
-    answer.settings.context("the pool has no settings yet")
+fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
+    response.settings.context("the pool has no settings yet")
 }
 
-fn is_confirmed() -> anyhow::Result<bool> {
+fn prompt_confirmation() -> anyhow::Result<bool> {
     let stdin = std::io::stdin();
     if !stdin.is_terminal() {
         bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
     }
     print!("Apply these settings to the whole pool? [y/N] ");
     std::io::stdout().flush().context("cannot show the prompt")?;
-    let mut answer = String::new();
-    stdin.lock().read_line(&mut answer).context("cannot read the confirmation")?;
-    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+    let mut response = String::new();
+    stdin.lock().read_line(&mut response).context("cannot read the confirmation")?;
+    Ok(matches!(response.trim(), "y" | "Y" | "yes"))
 }
 
 /// Formats the current settings for display.
-fn settings_in_force(answer: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
-    let settings = listing(&in_force(answer.value)?, coin);
-    Ok(format!("# in effect at log index {}\n{settings}", answer.index))
+fn describe_current(response: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
+    let settings = listing(&require_settings(response.value)?, coin);
+    Ok(format!("# in effect at log index {}\n{settings}", response.index))
 }
 
 /// Formats all settings, one configuration key per line.
 pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
-    let line = |(name, value): (String, Value)| match (key(&name, coin), written(&value)) {
+    let line = |(name, value): (String, Value)| match (key(&name, coin), to_toml(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
-        (key, None) if name == APPROVAL => {
+        (key, None) if name == APPROVAL_KEY => {
             format!("# {key} is not set: no payout needs approval\n")
         }
         (key, None) => format!("# {key} is not set\n"),
     };
-    lines(settings).into_iter().map(line).collect()
+    flat_entries(settings).into_iter().map(line).collect()
 }
 
 /// Returns a line-by-line diff, which is empty if nothing would change.
 pub(super) fn difference(
-    present: &AdminSettings,
-    wanted: &AdminSettings,
+    current: &AdminSettings,
+    proposed: &AdminSettings,
     coin: &PoolCoin,
 ) -> String {
     let line = |sign: char, name: &str, value: &Value| {
-        let value = written(value).unwrap_or_else(|| NEVER.into());
+        let value = to_toml(value).unwrap_or_else(|| NEVER.into());
         format!("{sign} {} = {value}\n", key(name, coin))
     };
-    let mut present = BTreeMap::from_iter(lines(present));
+    let mut current = BTreeMap::from_iter(flat_entries(current));
     let mut text = String::new();
-    for (name, new) in lines(wanted) {
-        let old = present.remove(&name);
+    for (name, new) in flat_entries(proposed) {
+        let old = current.remove(&name);
         if old.as_ref() != Some(&new) {
             text.extend(old.map(|old| line('-', &name, &old)));
             text.push_str(&line('+', &name, &new));
         }
     }
-    text.extend(present.iter().map(|(name, gone)| line('-', name, gone)));
+    text.extend(current.iter().map(|(name, removed)| line('-', name, removed)));
     text
 }
 
 /// Returns every value with its name. Tables are flattened into dotted names, so that each value
 /// gets its own line.
-fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
+fn flat_entries(settings: &AdminSettings) -> Vec<(String, Value)> {
     let entries = settings.entries().into_iter();
-    entries.flat_map(|(name, value)| dotted(name.into(), value)).collect()
+    entries.flat_map(|(name, value)| flatten(name.into(), value)).collect()
 }
 
-fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
+fn flatten(name: String, value: Value) -> Vec<(String, Value)> {
     let Value::Object(table) = value else {
         return vec![(name, value)];
     };
     let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-    let given = table.into_iter().filter(|(_, value)| !value.is_null());
-    let inner = given.flat_map(|(key, value)| match is_bare(&key) {
-        true => dotted(format!("{name}.{key}"), value),
-        false => dotted(format!("{name}.{}", json!(key)), value),
+    let set_values = table.into_iter().filter(|(_, value)| !value.is_null());
+    let inner = set_values.flat_map(|(key, value)| match is_bare(&key) {
+        true => flatten(format!("{name}.{key}"), value),
+        false => flatten(format!("{name}.{}", json!(key)), value),
     });
     inner.collect()
 }
 
 /// Formats a value as TOML, or returns `None` if it is unset.
-fn written(value: &Value) -> Option<String> {
+fn to_toml(value: &Value) -> Option<String> {
     let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
     (!value.is_null()).then_some(text)
 }
@@ -211,7 +211,7 @@ mod tests {
 
     #[test]
     fn settings_are_shown_as_lines_of_the_configuration() {
-        let answer = json!({
+        let response = json!({
             "index": 9, "ledger_time_ms": 1, "node_id": 1, "leader_id": 1, "term": 1,
             "is_current": true,
             "settings": {
@@ -225,7 +225,7 @@ mod tests {
             },
         });
         let shown =
-            settings_in_force(serde_json::from_value(answer).unwrap(), &PoolCoin::default())
+            describe_current(serde_json::from_value(response).unwrap(), &PoolCoin::default())
                 .unwrap();
         // Match only a prefix, because newer settings follow.
         let known = shown.starts_with(
@@ -253,17 +253,17 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_has_the_changed_keys_and_no_others() {
-        let (present, wanted) = (
+    fn diff_contains_only_changed_keys() {
+        let (current, proposed) = (
             example(|_| {}),
             example(|settings| {
                 settings.pplns_fee_bps = 250;
                 settings.solo_offered = false;
             }),
         );
-        assert_eq!(difference(&present, &present, &PoolCoin::default()), "");
+        assert_eq!(difference(&current, &current, &PoolCoin::default()), "");
         assert_eq!(
-            difference(&present, &wanted, &PoolCoin::default()),
+            difference(&current, &proposed, &PoolCoin::default()),
             "- settings.pplns_fee_bps = 100\n\
              + settings.pplns_fee_bps = 250\n\
              - settings.schemes = [\"pplns\", \"solo\"]\n\
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listing_is_read_back_as_the_same_settings() {
+    fn listing_round_trips_through_config_parser() {
         let manual = include_str!("../../../../docs/features/incentives.md");
         let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
         let text = format!("{EXAMPLE}{}", rules.unwrap());

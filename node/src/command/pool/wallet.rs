@@ -36,7 +36,7 @@ pub(super) async fn execute(args: &MoveWalletArgs, option: &CoinOption) -> anyho
         "nothing was changed: the ledger already has the network and address in {}",
         args.config.display()
     );
-    let confirmed = coins::confirm(&configured).await;
+    let confirmed = coins::confirm_identity(&configured).await;
     confirmed.context("nothing was changed")?;
     let pool = configured.sections.pool;
     let request = MoveWalletRequest {

@@ -12,7 +12,7 @@ use anyhow::Context;
 use raftpool_api::paths::{self, Get};
 
 use super::Dump;
-use super::redact::Redaction;
+use super::redact::Redactor;
 use crate::admin_client::AdminClient;
 use crate::config::{Config, environment};
 use crate::doctor;
@@ -23,7 +23,7 @@ const LOG_BYTES_MAX: u64 = 8 << 20;
 /// Maximum number of lines read from the systemd journal.
 const JOURNAL_LINES_MAX: &str = "50000";
 /// Files that describe the host and its load.
-const MACHINE: [&str; 6] = [
+const HOST_FILES: [&str; 6] = [
     "/proc/version",
     "/proc/loadavg",
     "/proc/meminfo",
@@ -47,9 +47,9 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let mut dump = Dump::default();
     let version = crate::embedded::full_version();
     dump.add("version.txt", format!("raftpool {version}\n"));
-    let mut redaction = Redaction::new();
-    let text = Config::text_of(config_file).context("cannot read the file");
-    dump.add_or_miss(
+    let mut redaction = Redactor::new();
+    let text = Config::read_text(config_file).context("cannot read the file");
+    dump.try_add(
         "configuration.toml",
         text.and_then(|text| redaction.configuration(config_file, &text)),
     );
@@ -59,15 +59,15 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
         let lines = variables.map(|(name, value)| redaction.variable(config_file, name, value));
         lines.collect::<String>()
     });
-    dump.add_or_miss("environment.txt", shown.map_err(|error| anyhow::anyhow!("{error}")));
-    dump.add("machine.txt", machine());
-    dump.add_or_miss("log.txt", read_log(log));
+    dump.try_add("environment.txt", shown.map_err(|error| anyhow::anyhow!("{error}")));
+    dump.add("machine.txt", host_info());
+    dump.try_add("log.txt", read_log(log));
     let config = variables.and_then(|found| Config::load_without_secrets(config_file, found));
     match config {
         Ok(config) => {
-            of_node(&mut dump, &config, config_file).await;
+            add_node_info(&mut dump, &config, config_file).await;
             for (_, file) in config.raw.secret_files() {
-                redaction.remember_file(&Config::text_of(&file).unwrap_or_default());
+                redaction.remember_file(&Config::read_text(&file).unwrap_or_default());
             }
             for coin in config.coins() {
                 if let Ok(Some(password)) = coin.read_wallet_password() {
@@ -75,52 +75,52 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
                 }
             }
         }
-        Err(error) => dump.add_or_miss::<String>("node", Err(error.into())),
+        Err(error) => dump.try_add::<String>("node", Err(error.into())),
     }
     dump.scrub(&redaction);
     dump
 }
 
-async fn of_node(dump: &mut Dump, config: &Config, config_file: &Path) {
+async fn add_node_info(dump: &mut Dump, config: &Config, config_file: &Path) {
     let directory = &config.raw.node.data_directory;
     dump.add("data-directory.txt", listing(directory));
     let findings = doctor::examine(config, config_file).await;
-    dump.add_or_miss("findings.json", findings.and_then(|found| pretty(&found)));
+    dump.try_add("findings.json", findings.and_then(|found| pretty(&found)));
     match AdminClient::new(config, config_file) {
-        Ok(client) => answers(dump, &client).await,
-        Err(error) => dump.add_or_miss::<String>("admin socket responses", Err(error)),
+        Ok(client) => add_responses(dump, &client).await,
+        Err(error) => dump.try_add::<String>("admin socket responses", Err(error)),
     }
-    dump.add_or_miss("metrics.txt", metrics(config).await);
+    dump.try_add("metrics.txt", metrics(config).await);
 }
 
 /// Adds the node's raw responses from its admin socket.
-async fn answers(dump: &mut Dump, client: &AdminClient) {
-    add(dump, client, "node.json", paths::NODE).await;
-    responses_of_coin(dump, client).await;
+async fn add_responses(dump: &mut Dump, client: &AdminClient) {
+    add_response(dump, client, "node.json", paths::NODE).await;
+    add_coin_responses(dump, client).await;
     // A failure is already listed for the responses above.
     let coins = client.coins().await.unwrap_or_default();
     for coin in coins.into_iter().filter(|coin| !coin.is_default) {
-        responses_of_coin(dump, &client.for_coin(coin)).await;
+        add_coin_responses(dump, &client.for_coin(coin)).await;
     }
 }
 
-async fn responses_of_coin(dump: &mut Dump, client: &AdminClient) {
-    add(dump, client, "cluster.json", paths::CLUSTER).await;
-    add(dump, client, "status.json", paths::STATUS).await;
-    add(dump, client, "settings.json", paths::SETTINGS).await;
-    add(dump, client, "accounts.json", paths::ACCOUNTS).await;
-    add(dump, client, "changes.json", paths::CHANGES).await;
-    add(dump, client, "payouts.json", paths::PAYOUTS).await;
-    add(dump, client, "stray-blocks.json", paths::STRAY_BLOCKS).await;
+async fn add_coin_responses(dump: &mut Dump, client: &AdminClient) {
+    add_response(dump, client, "cluster.json", paths::CLUSTER).await;
+    add_response(dump, client, "status.json", paths::STATUS).await;
+    add_response(dump, client, "settings.json", paths::SETTINGS).await;
+    add_response(dump, client, "accounts.json", paths::ACCOUNTS).await;
+    add_response(dump, client, "changes.json", paths::CHANGES).await;
+    add_response(dump, client, "payouts.json", paths::PAYOUTS).await;
+    add_response(dump, client, "stray-blocks.json", paths::STRAY_BLOCKS).await;
 }
 
-async fn add<T>(dump: &mut Dump, client: &AdminClient, file: &str, question: Get<T>) {
-    let answer = client.get_as_it_comes(&question).await;
+async fn add_response<T>(dump: &mut Dump, client: &AdminClient, file: &str, request: Get<T>) {
+    let response = client.get_raw(&request).await;
     let file = match client.coin() {
         coin if coin.is_default => file.to_owned(),
         coin => format!("coins/{}/{file}", coin.name),
     };
-    dump.add_or_miss(&file, answer.and_then(|answer| pretty(&answer)));
+    dump.try_add(&file, response.and_then(|response| pretty(&response)));
 }
 
 fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
@@ -129,15 +129,15 @@ fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
 
 async fn metrics(config: &Config) -> anyhow::Result<String> {
     let listen = config.raw.health.listen.unwrap_or(config.raw.api.listen);
-    let url = format!("http://{}/metrics", reachable(listen));
+    let url = format!("http://{}/metrics", connect_address(listen));
     let client = crate::system::local_http_client().timeout(METRICS_TIMEOUT).build()?;
-    let answer = client.get(url).send().await?.error_for_status()?;
-    Ok(answer.text().await?)
+    let response = client.get(url).send().await?.error_for_status()?;
+    Ok(response.text().await?)
 }
 
 /// Returns the local address at which to reach a listener, replacing a wildcard address with
 /// loopback.
-fn reachable(listen: SocketAddr) -> SocketAddr {
+fn connect_address(listen: SocketAddr) -> SocketAddr {
     let ip: IpAddr = match listen.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => [127, 0, 0, 1].into(),
         IpAddr::V6(ip) if ip.is_unspecified() => std::net::Ipv6Addr::LOCALHOST.into(),
@@ -146,9 +146,9 @@ fn reachable(listen: SocketAddr) -> SocketAddr {
     (ip, listen.port()).into()
 }
 
-fn machine() -> String {
+fn host_info() -> String {
     let mut text = String::new();
-    for file in MACHINE {
+    for file in HOST_FILES {
         if let Ok(content) = std::fs::read_to_string(file) {
             let _ = writeln!(text, "## {file}\n{}", content.trim_end());
         }
@@ -193,9 +193,9 @@ fn read_log(log: &LogSource) -> anyhow::Result<Vec<u8>> {
             let mut file = File::open(path).with_context(|| path.display().to_string())?;
             let size = file.metadata()?.len();
             file.seek(SeekFrom::Start(size.saturating_sub(LOG_BYTES_MAX)))?;
-            let mut newest = Vec::new();
-            file.take(LOG_BYTES_MAX).read_to_end(&mut newest)?;
-            Ok(newest)
+            let mut tail = Vec::new();
+            file.take(LOG_BYTES_MAX).read_to_end(&mut tail)?;
+            Ok(tail)
         }
         LogSource::Journal(unit) => {
             let output = Command::new("journalctl")
@@ -204,8 +204,8 @@ fn read_log(log: &LogSource) -> anyhow::Result<Vec<u8>> {
                 .stdin(Stdio::null())
                 .output()
                 .context("cannot run journalctl (specify a log file with --log)")?;
-            let complaint = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-            anyhow::ensure!(output.status.success(), "journalctl: {complaint}");
+            let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+            anyhow::ensure!(output.status.success(), "journalctl: {stderr}");
             Ok(output.stdout)
         }
     }

@@ -23,49 +23,52 @@ pub(super) const REMOVED: &str = "(removed)";
 
 /// Substrings of a key's name that mark its value as a secret, unless the value is the path of a
 /// secret file.
-const SECRET_WORDS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
+const SECRET_KEY_PARTS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
 /// Keys of command lines, whose arguments may be credentials.
-const COMMANDS: [&str; 1] = ["copy_command"];
+const COMMAND_KEYS: [&str; 1] = ["copy_command"];
 /// Keys of the request templates for a gateway, which may contain a credential even though a secret
 /// file is supported. Their contents are too generic to search for in other files.
-const TEMPLATES: [&str; 2] = ["headers", "body"];
+const TEMPLATE_KEYS: [&str; 2] = ["headers", "body"];
 /// Shorter strings are not searched for in other files, because they would match everywhere.
-const LOOKED_FOR_BYTES_MIN: usize = 4;
+const SECRET_BYTES_MIN: usize = 4;
 
 /// Redacts configurations, and remembers the removed values.
-pub(super) struct Redaction {
+pub(super) struct Redactor {
     /// Names of all valid keys and sections, including the aliases that the schema lists under
     /// `x-aliases`.
     known: BTreeSet<String>,
     /// Tables whose keys are chosen by the operator.
-    own_tables: BTreeSet<String>,
-    taken: BTreeSet<String>,
+    free_form_tables: BTreeSet<String>,
+    secrets: BTreeSet<String>,
 }
 
-impl Redaction {
+impl Redactor {
     pub(super) fn new() -> Self {
-        let mut redaction =
-            Self { known: BTreeSet::new(), own_tables: BTreeSet::new(), taken: BTreeSet::new() };
-        redaction.learn(&schema_for!(RawConfig).to_value());
-        redaction
+        let mut redactor = Self {
+            known: BTreeSet::new(),
+            free_form_tables: BTreeSet::new(),
+            secrets: BTreeSet::new(),
+        };
+        redactor.collect_keys(&schema_for!(RawConfig).to_value());
+        redactor
     }
 
-    fn learn(&mut self, schema: &Json) {
+    fn collect_keys(&mut self, schema: &Json) {
         let parts: Vec<&Json> = match schema {
             Json::Object(fields) => fields.values().collect(),
             Json::Array(items) => items.iter().collect(),
             _ => return,
         };
         if let Some(Json::Object(properties)) = schema.get("properties") {
-            let is_own = |schema: &Json| {
+            let is_free_form = |schema: &Json| {
                 let items = schema.get("additionalProperties");
                 items.is_some_and(Json::is_object)
             };
-            let own = properties.iter().filter(|(_, schema)| is_own(schema));
-            self.own_tables.extend(own.map(|(name, _)| name.clone()));
+            let free_form = properties.iter().filter(|(_, schema)| is_free_form(schema));
+            self.free_form_tables.extend(free_form.map(|(name, _)| name.clone()));
             self.known.extend(properties.keys().cloned());
         }
-        parts.into_iter().for_each(|part| self.learn(part));
+        parts.into_iter().for_each(|part| self.collect_keys(part));
     }
 
     /// Returns the configuration without secrets, and without comments, which may contain anything.
@@ -97,12 +100,12 @@ impl Redaction {
 
     fn clean(&mut self, path: &Path, key: &str, value: &mut Value) {
         if !self.known.contains(key) {
-            self.take_out(value);
+            self.redact(value);
             return;
         }
         match value {
-            _ if TEMPLATES.contains(&key) => *value = Value::String(REMOVED.to_owned()),
-            Value::Table(table) if self.own_tables.contains(key) => {
+            _ if TEMPLATE_KEYS.contains(&key) => *value = Value::String(REMOVED.to_owned()),
+            Value::Table(table) if self.free_form_tables.contains(key) => {
                 let values = table.iter_mut().map(|(_, value)| value);
                 values.for_each(|value| self.clean(path, key, value));
             }
@@ -110,8 +113,8 @@ impl Redaction {
                 let fields = table.iter_mut();
                 fields.for_each(|(key, value)| self.clean(path, key, value));
             }
-            Value::Array(words) if COMMANDS.contains(&key) => {
-                words.iter_mut().skip(1).for_each(|word| self.take_out(word));
+            Value::Array(args) if COMMAND_KEYS.contains(&key) => {
+                args.iter_mut().skip(1).for_each(|part| self.redact(part));
             }
             Value::Array(values) => {
                 let values = values.iter_mut();
@@ -119,8 +122,8 @@ impl Redaction {
             }
             Value::String(text) => {
                 let is_misplaced = key.ends_with("_file") && !is_path(path, text);
-                if is_secret(key) || is_misplaced || COMMANDS.contains(&key) {
-                    self.take_out(value);
+                if is_secret(key) || is_misplaced || COMMAND_KEYS.contains(&key) {
+                    self.redact(value);
                 } else if let Some(cleaned) = self.without_credentials(text) {
                     *text = cleaned;
                 }
@@ -129,7 +132,7 @@ impl Redaction {
         }
     }
 
-    fn take_out(&mut self, value: &mut Value) {
+    fn redact(&mut self, value: &mut Value) {
         self.remember_all(value);
         *value = Value::String(REMOVED.to_owned());
     }
@@ -150,8 +153,9 @@ impl Redaction {
     pub(super) fn remember(&mut self, text: &str) {
         let parts = text.split([':', '=', '@', '/', ' ', ',', '&']);
         let parts = std::iter::once(text).chain(parts).map(str::trim);
-        let worth = |part: &&str| part.len() >= LOOKED_FOR_BYTES_MIN && !EXAMPLE.contains(part);
-        self.taken.extend(parts.filter(worth).map(str::to_owned));
+        let is_distinctive =
+            |part: &&str| part.len() >= SECRET_BYTES_MIN && !EXAMPLE.contains(part);
+        self.secrets.extend(parts.filter(is_distinctive).map(str::to_owned));
     }
 
     /// Registers each line of a secret file for scrubbing. For a line of the form `NUMBER:SECRET`,
@@ -162,17 +166,17 @@ impl Redaction {
             Some((number, secret)) if number.parse::<u64>().is_ok() => secret.trim(),
             _ => line.trim(),
         });
-        let secrets = secrets.filter(|secret| secret.len() >= LOOKED_FOR_BYTES_MIN);
-        self.taken.extend(secrets.map(str::to_owned));
+        let secrets = secrets.filter(|secret| secret.len() >= SECRET_BYTES_MIN);
+        self.secrets.extend(secrets.map(str::to_owned));
     }
 
     /// Removes the registered secrets, and all tokens and session secrets, from a file.
     pub(super) fn scrub(&self, content: &[u8]) -> Vec<u8> {
         // Longest first, because a secret may contain a shorter one.
-        let mut taken: Vec<&String> = self.taken.iter().collect();
-        taken.sort_by_key(|text| std::cmp::Reverse(text.len()));
+        let mut secrets: Vec<&String> = self.secrets.iter().collect();
+        secrets.sort_by_key(|text| std::cmp::Reverse(text.len()));
         let mut content = content.to_vec();
-        for text in taken {
+        for text in secrets {
             content = replace(&content, text.as_bytes(), |_| 0);
         }
         let rest_of_token = |rest: &[u8]| {
@@ -215,7 +219,7 @@ impl Redaction {
 
 fn is_secret(key: &str) -> bool {
     let is_path = key.ends_with("_file");
-    !is_path && SECRET_WORDS.iter().any(|word| key.contains(word))
+    !is_path && SECRET_KEY_PARTS.iter().any(|part| key.contains(part))
 }
 
 /// Returns whether a value that should be a file path is one. Users sometimes put the secret itself
@@ -227,14 +231,14 @@ fn is_path(configuration: &Path, text: &str) -> bool {
 
 /// Replaces each occurrence of `needle`, and the following `extra_len(rest)` bytes, with
 /// [`REMOVED`].
-fn replace(content: &[u8], wanted: &[u8], more: impl Fn(&[u8]) -> usize) -> Vec<u8> {
+fn replace(content: &[u8], needle: &[u8], extra_len: impl Fn(&[u8]) -> usize) -> Vec<u8> {
     let mut replaced = Vec::with_capacity(content.len());
     let mut rest = content;
     while let Some(first) = rest.first() {
-        match rest.strip_prefix(wanted) {
-            Some(behind) => {
+        match rest.strip_prefix(needle) {
+            Some(tail) => {
                 replaced.extend_from_slice(REMOVED.as_bytes());
-                rest = &behind[more(behind)..];
+                rest = &tail[extra_len(tail)..];
             }
             None => {
                 replaced.push(*first);
@@ -250,11 +254,11 @@ mod tests {
     use super::*;
 
     fn configuration(text: &str) -> anyhow::Result<String> {
-        Redaction::new().configuration(Path::new("raftpool.toml"), text)
+        Redactor::new().configuration(Path::new("raftpool.toml"), text)
     }
 
     #[test]
-    fn a_bucket_is_shown_without_its_credentials() {
+    fn bucket_credentials_are_redacted() {
         let text = "[backup.remote]\nbucket = \"pool\"\nkey_id = \"AKIA123\"\n\
                     secret_key_file = \"hunter2\"\n";
         let cleaned = configuration(text).unwrap();
@@ -263,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_that_lets_anybody_in_stays_in_a_configuration() {
+    fn all_credentials_are_removed_from_configuration() {
         let text = r#"
 # the password is hunter1
 [wallet]
@@ -308,7 +312,7 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn the_section_of_a_coin_is_cleaned_like_the_top_level() {
+    fn coin_sections_are_redacted_like_top_level() {
         let text = "[coins.xelis.wallet]\nurl = \"http://u:hunter1@127.0.0.1:1\"\n\
                     pasword = \"hunter2\"\n[coins.xelis.options]\nkey2 = \"hunter3\"\n\
                     [coins.unknown.wallet]\nusername = \"hunter4\"\n";
@@ -318,8 +322,8 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn keys_under_their_former_names_are_kept() {
-        let (known, reference) = (Redaction::new().known, crate::config::reference());
+    fn aliased_keys_are_kept() {
+        let (known, reference) = (Redactor::new().known, crate::config::reference());
         let notes = reference.split("Alias: `").skip(1);
         let aliases: Vec<_> = notes.filter_map(|note| note.split('`').next()).collect();
         assert!(aliases.len() >= 10, "{aliases:?}");
@@ -332,7 +336,7 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn a_password_in_place_of_its_file_is_none_that_is_shown() {
+    fn password_in_place_of_file_path_is_redacted() {
         let cleaned = configuration("[wallet]\npassword_file = \"hunter2\"").expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
         // Every key of the example is known, and none of its values is a secret.
@@ -347,24 +351,24 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn keys_credentials_and_tokens_of_accounts_are_taken_out_of_a_log() {
-        let mut redaction = Redaction::new();
-        redaction.remember_file("# keys\n40711:00ff00ff\n");
-        redaction.remember_file("hunter:2\r\n");
-        let scrubbed = redaction.scrub(b"key 40711 00ff00ff hunter:2 rpa_x-1 rpl_y");
+    fn account_keys_credentials_and_tokens_are_scrubbed_from_log() {
+        let mut redactor = Redactor::new();
+        redactor.remember_file("# keys\n40711:00ff00ff\n");
+        redactor.remember_file("hunter:2\r\n");
+        let scrubbed = redactor.scrub(b"key 40711 00ff00ff hunter:2 rpa_x-1 rpl_y");
         let expected = format!("key 40711 {}", [REMOVED; 4].join(" "));
         assert_eq!(String::from_utf8_lossy(&scrubbed), expected);
     }
 
     #[test]
-    fn what_is_no_configuration_is_not_quoted() {
+    fn invalid_toml_is_not_quoted_in_error() {
         let error = configuration("password = hunter1").expect_err("no TOML");
         assert!(!error.to_string().contains("hunter"), "{error}");
     }
 
     #[test]
-    fn variables_are_cleaned_like_the_keys_they_override() {
-        let mut redaction = Redaction::new();
+    fn variables_are_redacted_like_the_keys_they_override() {
+        let mut redactor = Redactor::new();
         let path = Path::new("raftpool.toml");
         for (name, text, shown) in [
             ("WALLET__URL", "\"http://a:hunter@host/\"", "http://host/"),
@@ -379,21 +383,21 @@ body = "key=hunter15&text={text}"
             ("BACKUP__COPY_COMMAND", "curl --user b:hunter2", REMOVED),
         ] {
             let name = format!("RAFTPOOL__{name}");
-            let found = redaction.variable(path, &name, text);
+            let found = redactor.variable(path, &name, text);
             assert_eq!(found, format!("{name}={shown}\n"));
         }
     }
 
     #[test]
-    fn what_was_taken_out_is_found_in_other_files_as_well() {
-        let mut redaction = Redaction::new();
+    fn redacted_values_are_scrubbed_from_other_files() {
+        let mut redactor = Redactor::new();
         let text =
             r#"backup = { copy_command = ["curl", "--user", "raftpool:hunter2", "{path}"] }"#;
-        redaction.configuration(Path::new("raftpool.toml"), text).expect("TOML");
-        redaction.remember("correct horse");
+        redactor.configuration(Path::new("raftpool.toml"), text).expect("TOML");
+        redactor.remember("correct horse");
         let log =
             b"\xffcurl: no access for raftpool with hunter2; correct horse; rpt_a-B_1, rps_2-3.";
-        let scrubbed = redaction.scrub(log);
+        let scrubbed = redactor.scrub(log);
         let expected =
             b"\xffcurl: no access for raftpool with (removed); (removed); (removed), (removed).";
         assert_eq!(String::from_utf8_lossy(&scrubbed), String::from_utf8_lossy(expected));

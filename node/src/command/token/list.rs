@@ -8,13 +8,13 @@ use raftpool_api::dto::token::{Token, TokenRule, Tokens};
 use raftpool_api::{At, paths};
 use serde_json::json;
 
-use crate::admin_client::{AdminClient, part_of_path};
+use crate::admin_client::{AdminClient, encode_path_segment};
 use crate::arguments::OutputFormat;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{ago, duration, pluralize, sanitize};
 use crate::system::now_ms;
-use crate::words::{ago, counted, duration, plain};
 
-const PAGE: u8 = 100;
+const PAGE_SIZE: u8 = 100;
 
 /// Which tokens.
 #[derive(Debug, Args)]
@@ -34,11 +34,11 @@ pub(crate) struct ListTokensArgs {
 }
 
 pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
-    let (answer, text) = match &args.address {
+    let (response, text) = match &args.address {
         Some(address) => {
-            let tokens = tokens_of(&client, address, args.restored).await?;
+            let tokens = fetch_tokens(&client, address, args.restored).await?;
             (json!(tokens), token_list(&tokens.value, now_ms()))
         }
         None if args.restored => {
@@ -52,19 +52,19 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
     };
     match args.output {
         OutputFormat::Text => print!("{text}"),
-        OutputFormat::Json => println!("{answer:#}"),
+        OutputFormat::Json => println!("{response:#}"),
     }
     Ok(())
 }
 
 /// Fetches the tokens of an address; with `is_restored`, only those restored from a backup.
-async fn tokens_of(
+async fn fetch_tokens(
     client: &AdminClient,
     address: &str,
     is_restored: bool,
 ) -> anyhow::Result<At<Tokens>> {
-    let question = paths::TOKENS.of(&part_of_path(address));
-    let mut tokens = client.get(question).await?;
+    let request = paths::TOKENS.with_segment(&encode_path_segment(address));
+    let mut tokens = client.get(request).await?;
     let items = &mut tokens.value.items;
     items.retain(|token| token.is_restored || !is_restored);
     Ok(tokens)
@@ -73,14 +73,14 @@ async fn tokens_of(
 /// Fetches all addresses that have or require tokens.
 async fn all_rules(client: &AdminClient) -> anyhow::Result<Vec<TokenRule>> {
     let mut rules = Vec::new();
-    let mut question = paths::TOKEN_RULES.with("limit", PAGE);
+    let mut request = paths::TOKEN_RULES.with("limit", PAGE_SIZE);
     loop {
-        let page = client.get(question).await?.value.rules;
+        let page = client.get(request).await?.value.rules;
         rules.extend(page.items);
         let Some(after) = page.next_after else {
             return Ok(rules);
         };
-        question = paths::TOKEN_RULES.with("limit", PAGE).with("after", after);
+        request = paths::TOKEN_RULES.with("limit", PAGE_SIZE).with("after", after);
     }
 }
 
@@ -88,7 +88,7 @@ async fn all_rules(client: &AdminClient) -> anyhow::Result<Vec<TokenRule>> {
 async fn all_restored(client: &AdminClient) -> anyhow::Result<Vec<At<Tokens>>> {
     let mut restored = Vec::new();
     for rule in all_rules(client).await? {
-        let tokens = tokens_of(client, &rule.address, true).await?;
+        let tokens = fetch_tokens(client, &rule.address, true).await?;
         if !tokens.value.items.is_empty() {
             restored.push(tokens);
         }
@@ -98,7 +98,7 @@ async fn all_restored(client: &AdminClient) -> anyhow::Result<Vec<At<Tokens>>> {
 
 /// Formats the tokens of an address for display.
 fn token_list(tokens: &Tokens, now_ms: u64) -> String {
-    let address = plain(&tokens.address);
+    let address = sanitize(&tokens.address);
     let mut text = match tokens.is_required {
         true => format!("{address} requires a token\n"),
         false => format!("{address} requires no token\n"),
@@ -108,14 +108,14 @@ fn token_list(tokens: &Tokens, now_ms: u64) -> String {
         let _ = writeln!(
             text,
             "{}  ...{}  {}, {}, created by {} {}{}: {}",
-            plain(&token.id),
-            plain(&token.ending),
+            sanitize(&token.id),
+            sanitize(&token.ending),
             match &token.worker {
-                Some(worker) => format!("worker {}", plain(worker)),
+                Some(worker) => format!("worker {}", sanitize(worker)),
                 None => "all workers".to_owned(),
             },
-            end(token, now_ms),
-            plain(&token.author),
+            expiry(token, now_ms),
+            sanitize(&token.author),
             ago(token.made_at_ms, now_ms),
             match token.is_restored {
                 true => ", restored from a backup",
@@ -123,7 +123,7 @@ fn token_list(tokens: &Tokens, now_ms: u64) -> String {
             },
             match token.label.as_str() {
                 "" => "no label".to_owned(),
-                label => plain(label),
+                label => sanitize(label),
             },
         );
     }
@@ -138,7 +138,7 @@ fn restored_list(restored: &[At<Tokens>], now_ms: u64) -> String {
     if restored.is_empty() {
         return "no token was restored from a backup\n".to_owned();
     }
-    let lists = restored.iter().map(|of| token_list(&of.value, now_ms));
+    let lists = restored.iter().map(|tokens| token_list(&tokens.value, now_ms));
     lists.collect::<String>()
         + "tokens that were revoked after the backup was created are valid again: revoke them \
            again\n"
@@ -154,18 +154,18 @@ fn rule_list(rules: &[TokenRule]) -> String {
             true => "requires a token",
             false => "requires no token",
         };
-        let address = plain(&rule.address);
-        format!("{address}  {requires}, has {}\n", counted(rule.tokens, "token"))
+        let address = sanitize(&rule.address);
+        format!("{address}  {requires}, has {}\n", pluralize(rule.tokens, "token"))
     };
     rules.iter().map(line).collect()
 }
 
-fn end(token: &Token, now_ms: u64) -> String {
+fn expiry(token: &Token, now_ms: u64) -> String {
     match token.expires_at_ms {
         None => "never expires".to_owned(),
         Some(_) if token.is_expired => "EXPIRED".to_owned(),
-        Some(end_ms) => {
-            format!("expires in {}", duration(end_ms.saturating_sub(now_ms)))
+        Some(expires_at_ms) => {
+            format!("expires in {}", duration(expires_at_ms.saturating_sub(now_ms)))
         }
     }
 }
@@ -177,16 +177,16 @@ mod tests {
     use super::*;
 
     fn tokens(is_required: bool, items: &Value) -> Tokens {
-        let answer = json!({
+        let response = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "address": "xel:a",
             "is_required": is_required, "items": items,
         });
-        serde_json::from_value(answer).unwrap()
+        serde_json::from_value(response).unwrap()
     }
 
     #[test]
-    fn tokens_are_told_apart_without_being_shown() {
-        let answer = tokens(
+    fn token_list_identifies_tokens_without_revealing_them() {
+        let response = tokens(
             true,
             &json!([
                 {"id": "00ff", "ending": "wxyz", "label": "garage\u{1b}[2J", "worker": null,
@@ -199,7 +199,7 @@ mod tests {
             ]),
         );
         assert_eq!(
-            token_list(&answer, 1_000_000),
+            token_list(&response, 1_000_000),
             "xel:a requires a token\n\
              00ff  ...wxyz  all workers, never expires, created by otto 10 minutes ago: garage [2J\n\
              11ff  ...abcd  worker rig, expires in 2 days, created by otto 10 minutes ago: no label\n\
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_listed_with_what_holds_for_them() {
+    fn rule_list_shows_requirement_and_token_count() {
         let rule = TokenRule { address: "xel:a".into(), is_required: true, tokens: 2 };
         assert_eq!(rule_list(&[rule]), "xel:a  requires a token, has 2 tokens\n");
         assert_eq!(rule_list(&[]), "no address has tokens or requires one\n");

@@ -3,7 +3,7 @@
 use std::fs::{Permissions, set_permissions, write};
 use std::os::unix::fs::PermissionsExt;
 
-use raftpool_notify::{MailTls, Way};
+use raftpool_notify::{MailTls, Transport};
 
 use super::{Config, EXAMPLE, MINIMAL, check_error, parse};
 
@@ -13,7 +13,7 @@ const MAIL: &str =
 const SMS: &str = "[notifications.sms]\ncountries = \"+49, +43\"\n";
 
 #[test]
-fn each_mistake_about_accounts_and_notices_is_named() {
+fn account_and_notification_errors_are_reported() {
     let gateway = "[notifications.sms.gateway]\nurl = \"https://sms.example/?key={secret}\"";
     for (before, keys, expected) in [
         ("", "[panel]", "panel: requires an [accounts] section"),
@@ -33,7 +33,7 @@ fn each_mistake_about_accounts_and_notices_is_named() {
 }
 
 #[test]
-fn port_and_encryption_of_mail_follow_from_each_other() {
+fn mail_port_and_encryption_default_from_each_other() {
     for (keys, expected) in [
         ("", (587, false)),
         ("port = 465", (465, true)),
@@ -47,7 +47,7 @@ fn port_and_encryption_of_mail_follow_from_each_other() {
 }
 
 /// Returns a commented-out section of the example file, uncommented.
-fn of_example(name: &str) -> String {
+fn example_section(name: &str) -> String {
     let (_, rest) = EXAMPLE.split_once(&format!("#[{name}]\n")).unwrap();
     let lines = rest.lines().take_while(|line| !line.is_empty() && !line.starts_with("#["));
     let keys: Vec<_> =
@@ -56,29 +56,29 @@ fn of_example(name: &str) -> String {
 }
 
 #[test]
-fn every_way_of_the_example_is_set_up_once_its_credential_is_beside_the_file() {
+fn example_transports_load_once_their_credentials_exist() {
     for provider in ["twilio", "vonage", "gateway"] {
         let directory = tempfile::tempdir().unwrap();
         let sections = ["mail", "telegram", "sms", &format!("sms.{provider}")];
-        let sections = sections.map(|name| of_example(&format!("notifications.{name}")));
+        let sections = sections.map(|name| example_section(&format!("notifications.{name}")));
         let text = MINIMAL.to_owned() + &sections.concat();
         let raw = Config::parse(&directory.path().join("pool.toml"), &text, []).unwrap().raw;
         for (key, file) in raw.secret_files() {
-            let problem = || raw.ways().map(drop).unwrap_err().to_string();
+            let problem = || raw.transports().map(drop).unwrap_err().to_string();
             assert!(problem().starts_with(key), "{}", problem());
             write(&file, "user\nhunter2\n").unwrap();
             assert!(problem().contains("on one line") && !problem().contains("hunter"));
             write(&file, "\u{feff}123:hunter2 \r\n").unwrap();
             set_permissions(&file, Permissions::from_mode(0o644)).unwrap();
-            assert!(raw.doubts_about_accounts().iter().any(|doubt| doubt.starts_with(key)));
+            assert!(raw.account_warnings().iter().any(|warning| warning.starts_with(key)));
         }
-        assert_eq!(raw.ways().unwrap().offered(), Way::ALL, "{provider}");
+        assert_eq!(raw.transports().unwrap().offered(), Transport::ALL, "{provider}");
     }
 }
 
 #[test]
-fn no_channel_is_given_the_wallet_password_or_the_accounts_key() {
-    let own = ["wallet", "accounts"].map(of_example).concat();
+fn channels_cannot_use_wallet_password_or_accounts_key() {
+    let own = ["wallet", "accounts"].map(example_section).concat();
     for (provider, own_file, own_key) in [
         ("twilio", "wallet-password", "wallet.password_file"),
         ("vonage", "wallet-password", "wallet.password_file"),
@@ -86,7 +86,7 @@ fn no_channel_is_given_the_wallet_password_or_the_accounts_key() {
     ] {
         let directory = tempfile::tempdir().unwrap();
         let sections = ["mail", "telegram", "sms", &format!("sms.{provider}")];
-        let sections = sections.map(|name| of_example(&format!("notifications.{name}")));
+        let sections = sections.map(|name| example_section(&format!("notifications.{name}")));
         let text = MINIMAL.to_owned() + &own + &sections.concat();
         write(directory.path().join("wallet-password"), "another\n").unwrap();
         write(directory.path().join(own_file), "123:hunter2\n").unwrap();
@@ -97,19 +97,21 @@ fn no_channel_is_given_the_wallet_password_or_the_accounts_key() {
         for (_, file) in &credentials {
             write(file, "123:separate\n").unwrap();
         }
-        for ((key, file), channel) in credentials.iter().zip([Way::Mail, Way::Sms, Way::Telegram]) {
+        for ((key, file), channel) in
+            credentials.iter().zip([Transport::Mail, Transport::Sms, Transport::Telegram])
+        {
             write(file, "\u{feff}123:hunter2 \r\n").unwrap();
-            let error = raw.ways().map(drop).unwrap_err().to_string();
+            let error = raw.transports().map(drop).unwrap_err().to_string();
             assert!(error.starts_with(key) && error.contains(own_key), "{error}");
             assert!(!error.contains("hunter2"), "{error}");
 
             let mut safe = raw.clone();
             assert_eq!(safe.remove_leaking_channels().len(), 1);
-            let mut others = Way::ALL.to_vec();
-            others.retain(|way| *way != channel);
-            assert_eq!(safe.ways().unwrap().offered(), others);
+            let mut others = Transport::ALL.to_vec();
+            others.retain(|transport| *transport != channel);
+            assert_eq!(safe.transports().unwrap().offered(), others);
             write(file, "123:separate\n").unwrap();
         }
-        assert_eq!(raw.ways().unwrap().offered(), Way::ALL);
+        assert_eq!(raw.transports().unwrap().offered(), Transport::ALL);
     }
 }

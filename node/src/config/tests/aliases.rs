@@ -106,7 +106,7 @@ fn every_spelling_works_in_a_file_and_in_a_variable() {
 }
 
 #[test]
-fn the_environment_wins_whichever_name_each_side_uses() {
+fn environment_overrides_file_for_every_spelling() {
     for case in cases() {
         let [winner, loser] = case.values;
         let current = file(case.section, &format!("{} = {winner}", case.current));
@@ -122,7 +122,7 @@ fn the_environment_wins_whichever_name_each_side_uses() {
 }
 
 #[test]
-fn both_names_in_one_file_or_in_the_environment_are_an_error_that_names_both() {
+fn setting_both_alias_and_current_name_is_an_error() {
     for Case { section, alias, current, values: [value, _] } in cases() {
         let text = file(section, &format!("{current} = {value}\n{alias} = {value}"));
         let line = text.lines().count();
@@ -163,7 +163,7 @@ fn subsections_follow_the_alias_of_their_section() {
 }
 
 #[test]
-fn aliases_work_in_a_table_that_a_variable_holds() {
+fn aliases_work_in_inline_table_of_a_variable() {
     let name = "RAFTPOOL__API__TLS";
     let tls = |keys: &str| format!("{{ acme = {{ {}, {keys} }} }}", ACME.replace('\n', ", "));
     let config = parse(MINIMAL, &[(name, &tls("trust = \"/ca.pem\""))]).unwrap();
@@ -185,7 +185,7 @@ fn an_alias_applies_only_in_its_own_section() {
 }
 
 #[test]
-fn an_invalid_value_under_an_alias_keeps_its_line_or_variable() {
+fn invalid_aliased_value_reports_its_line_or_variable() {
     let text = file("stratum.bans", "bad_percent = \"half\"");
     check_error(&text, &[], "line 11, column 15: invalid type");
     check_error(
@@ -196,7 +196,7 @@ fn an_invalid_value_under_an_alias_keeps_its_line_or_variable() {
 }
 
 #[test]
-fn the_reference_and_the_schema_name_every_alias_and_the_example_uses_none() {
+fn aliases_are_in_reference_and_schema_but_not_example() {
     let (reference, example) = (reference(), example());
     for case in cases() {
         let heading = format!("## `[{}]`", case.section);

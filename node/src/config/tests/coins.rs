@@ -34,7 +34,7 @@ fn file(more: &str) -> String {
 }
 
 #[test]
-fn a_coin_has_its_own_defaults_and_inherits_only_the_public_names() {
+fn coin_has_own_defaults_and_inherits_only_public_names() {
     let text = file(
         "[coins.simcoin.stratum]\ngrace_heights = 1\n[stratum]\nconnections_max = 5\n\
          [public]\npool_name = \"P\"\nexplorer_block_url = \"https://x.example/{hash}\"",
@@ -65,7 +65,7 @@ fn a_coin_has_its_own_defaults_and_inherits_only_the_public_names() {
 }
 
 #[test]
-fn mistakes_in_a_coin_are_named_with_their_full_key() {
+fn coin_errors_report_the_full_key() {
     for (more, expected) in [
         ("[coins.moon.pool]", "unknown coin `moon`"),
         ("[coins.xelis.pool]", "the top-level sections configure"),
@@ -107,7 +107,7 @@ fn mistakes_in_a_coin_are_named_with_their_full_key() {
 }
 
 #[test]
-fn the_wallet_password_of_a_coin_is_read_and_given_to_no_channel() {
+fn coin_wallet_password_is_read_but_not_usable_by_channels() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("secret"), "hunter2\n").unwrap();
     let telegram = "[notifications.telegram]\nbot = \"b\"\ntoken_file = \"secret\"";
@@ -117,7 +117,7 @@ fn the_wallet_password_of_a_coin_is_read_and_given_to_no_channel() {
     assert_eq!(coin.wallet_password.as_deref(), Some("hunter2"));
     assert_eq!(coin.sections.wallet.unwrap().timeout_ms, 9_000);
     assert_eq!(config.coin(None).unwrap().wallet_password, None);
-    let leak = config.raw.ways().map(drop).unwrap_err().to_string();
+    let leak = config.raw.transports().map(drop).unwrap_err().to_string();
     assert!(leak.contains("as coins.simcoin.wallet.password_"), "{leak}");
 
     let without = Config::parse_without_secrets(Path::new("pool.toml"), &text, []).unwrap();

@@ -12,7 +12,7 @@ fn with(lines: &str) -> String {
 }
 
 #[test]
-fn a_text_in_a_variable_is_text_and_a_number_is_a_number() {
+fn variables_are_parsed_by_the_type_of_their_key() {
     let variables = [
         ("RAFTPOOL__PUBLIC__NODE_NAME", "3"),
         ("RAFTPOOL__PUBLIC__REGION", "1.10"),
@@ -37,7 +37,7 @@ fn a_text_in_a_variable_is_text_and_a_number_is_a_number() {
 }
 
 #[test]
-fn a_variable_reaches_a_nested_section() {
+fn variable_overrides_key_in_nested_section() {
     let text = with("[stratum.tls]\ncertificate = \"a.crt\"\nkey = \"a.key\"");
     let raw = parse(&text, &[("RAFTPOOL__STRATUM__TLS__KEY", "/b.key")]).unwrap().raw;
     assert_eq!(raw.stratum.tls.unwrap().key, Path::new("/b.key"));
@@ -46,7 +46,7 @@ fn a_variable_reaches_a_nested_section() {
 }
 
 #[test]
-fn a_value_in_the_wrong_unit_names_the_right_one() {
+fn wrong_unit_error_states_the_expected_unit() {
     for value in ["\"1.5%\"", "1.5"] {
         let text = with(&format!("[settings]\npplns_fee_bps = {value}"));
         check_error(&text, &[], "150 for 1.5 %");
@@ -56,17 +56,17 @@ fn a_value_in_the_wrong_unit_names_the_right_one() {
 }
 
 #[test]
-fn a_site_below_a_path_is_named() {
-    let doubts = |url: &str| {
+fn api_url_with_subpath_causes_a_warning() {
+    let warnings = |url: &str| {
         let text = with(&format!("[public]\napi_url = \"{url}\""));
-        parse(&text, &[]).unwrap().doubts().join("\n")
+        parse(&text, &[]).unwrap().warnings().join("\n")
     };
-    assert!(doubts("https://example.org/pool").contains("from a subpath"));
-    assert!(!doubts("https://example.org").contains("from a subpath"));
+    assert!(warnings("https://example.org/pool").contains("from a subpath"));
+    assert!(!warnings("https://example.org").contains("from a subpath"));
 }
 
 #[test]
-fn a_mistake_in_a_variable_names_it_and_one_in_the_file_keeps_its_place() {
+fn errors_report_the_variable_or_file_position() {
     let one = ("RAFTPOOL__LOG__FILTER", "debug");
     let unknown = with("[stratum]\nlistn = []");
     check_error(&unknown, &[one], "line 10, column 1: unknown key `listn`; did you mean");
@@ -89,7 +89,7 @@ fn a_mistake_in_a_variable_names_it_and_one_in_the_file_keeps_its_place() {
 }
 
 #[test]
-fn what_would_only_fail_at_the_start_is_refused_or_understood_by_the_check() {
+fn urls_addresses_and_paths_are_normalized_or_rejected() {
     let urls = |urls: &str| MINIMAL.replace("[\"http://127.0.0.1:8080\"]", urls);
     for one in ["[\"127.0.0.1:8080\"]", "\"127.0.0.1:8080\"", "\" http://127.0.0.1:8080 \""] {
         let raw = parse(&urls(one), &[]).unwrap().raw;
@@ -132,7 +132,7 @@ fn what_would_only_fail_at_the_start_is_refused_or_understood_by_the_check() {
 }
 
 #[test]
-fn two_listeners_on_one_port_are_found_by_the_check() {
+fn conflicting_listeners_are_rejected() {
     let same = with("[api]\nlisten = \"127.0.0.1:5077\"");
     check_error(
         &same,
@@ -153,7 +153,7 @@ fn two_listeners_on_one_port_are_found_by_the_check() {
 }
 
 #[test]
-fn names_may_have_any_letter_case_and_blanks_around_them() {
+fn names_ignore_case_and_surrounding_whitespace() {
     let text = MINIMAL.replace("mainnet", " MainNet ").replace("xel:", "\u{200b}xel:")
         + "[stratum]\nverification = \"Full\"\n[[stratum.listener]]\naddress = \"127.0.0.1:0\"\n\
            dialect = \"GetWork\"\nencryption = \"PLAIN\"\ndefault_scheme = \"Solo\"\n\
@@ -169,7 +169,7 @@ fn names_may_have_any_letter_case_and_blanks_around_them() {
 }
 
 #[test]
-fn letters_that_only_look_right_are_named() {
+fn lookalike_characters_are_reported() {
     for (from, to, expected) in [
         ("\"mainnet\"", "“mainnet”", "line 3, column 11: `“` is a typographic quotation mark"),
         ("network =", "network\u{a0}=", "line 3, column 8: unexpected non-ASCII space (U+00A0)"),
@@ -180,7 +180,7 @@ fn letters_that_only_look_right_are_named() {
 }
 
 #[test]
-fn one_stands_for_a_list_of_one_and_a_host_for_itself() {
+fn shorthand_lists_networks_and_hosts_are_accepted() {
     let text = with(
         "[dns]\nzone = \"pool.example\"\nname_servers = \"node-1.pool.example, 192.0.2.1\"\n\
          hostmaster = \"ann@pool.example\"\n[dns.nodes]\n1 = \"192.0.2.1, 2001:db8::1\"\n\
@@ -188,8 +188,8 @@ fn one_stands_for_a_list_of_one_and_a_host_for_itself() {
          [settings]\nschemes = \"pplns, solo\"",
     );
     let config = parse(&text, &[]).unwrap();
-    let doubts = config.doubts();
-    assert!(doubts[0].contains("192.0.2.1 is an IP address"), "{doubts:?}");
+    let warnings = config.warnings();
+    assert!(warnings[0].contains("192.0.2.1 is an IP address"), "{warnings:?}");
     let dns = config.raw.dns.unwrap();
     assert_eq!(dns.addresses_of(1).map(<[_]>::len), Some(2));
     assert_eq!(dns.txt["_acme-challenge"], ["one, two"]);
@@ -198,16 +198,16 @@ fn one_stands_for_a_list_of_one_and_a_host_for_itself() {
     let networks = parse(&text, &[]).unwrap().raw.api.proxied_from;
     let networks: Vec<String> = networks.iter().map(ToString::to_string).collect();
     assert_eq!(networks, ["10.0.0.5/32", "10.1.0.0/16", "2001:db8::1/128"]);
-    for (typed, host) in [
+    for (input, host) in [
         ("eu.pool.example", "eu.pool.example"),
         ("stratum+tcp://eu.pool.example:5077/", "eu.pool.example"),
         ("192.0.2.1:5077", "192.0.2.1"),
         ("2001:db8::1", "2001:db8::1"),
         ("[2001:db8::1]:5077", "2001:db8::1"),
     ] {
-        let text = with(&format!("[public]\nminer_host = \"{typed}\""));
+        let text = with(&format!("[public]\nminer_host = \"{input}\""));
         let public = parse(&text, &[]).unwrap().raw.public;
-        assert_eq!(public.miner_host.as_deref(), Some(host), "{typed}");
+        assert_eq!(public.miner_host.as_deref(), Some(host), "{input}");
     }
 }
 
@@ -220,7 +220,7 @@ fn load(bytes: &[u8], password: &[u8]) -> Result<Config, String> {
 }
 
 #[test]
-fn a_file_is_read_in_whatever_form_an_editor_has_saved_it() {
+fn file_is_read_in_common_encodings() {
     let text = with("[public]\npool_name = \"Größe\" # für alle");
     let plain = format!("{:?}", parse(&text, &[]).unwrap().raw.public);
     let utf_16 =
@@ -235,9 +235,9 @@ fn a_file_is_read_in_whatever_form_an_editor_has_saved_it() {
         let config = load(&form, b"").unwrap();
         assert_eq!(format!("{:?}", config.raw.public), plain);
     }
-    let old = |text: &str| text.chars().map(|c| c as u8).collect::<Vec<_>>();
-    load(&old(&with("# für alle")), b"").unwrap();
-    let error = load(&old(&text), b"").unwrap_err();
+    let latin_1 = |text: &str| text.chars().map(|c| c as u8).collect::<Vec<_>>();
+    load(&latin_1(&with("# für alle")), b"").unwrap();
+    let error = load(&latin_1(&text), b"").unwrap_err();
     assert!(
         error.contains("line 10, column 13: ") && error.contains("save it as UTF-8"),
         "{error}"
@@ -245,14 +245,14 @@ fn a_file_is_read_in_whatever_form_an_editor_has_saved_it() {
 }
 
 #[test]
-fn a_password_is_read_as_it_was_meant_or_named() {
+fn password_file_is_decoded_and_problems_are_reported() {
     let wallet = with(
         "[wallet]\nurl = \"http://127.0.0.1:1\"\nusername = \"u\"\npassword_file = \"secret\"",
     );
     let read = |bytes: &[u8]| {
         let config = load(wallet.as_bytes(), bytes).unwrap();
-        let doubts = config.doubts();
-        (config.coin(None).unwrap().wallet_password.unwrap(), doubts)
+        let warnings = config.warnings();
+        (config.coin(None).unwrap().wallet_password.unwrap(), warnings)
     };
     let forms: [&[u8]; 4] =
         [b"hush\n", b"\xef\xbb\xbfhush", b"hush\r\n", b"\xff\xfeh\0u\0s\0h\0\r\0\n\0"];
@@ -260,11 +260,11 @@ fn a_password_is_read_as_it_was_meant_or_named() {
         assert_eq!(read(form), ("hush".to_owned(), Vec::new()), "{form:?}");
     }
     // The space may be part of the password, so it is kept and causes a warning.
-    let (password, doubts) = read(b"hush \n");
+    let (password, warnings) = read(b"hush \n");
     assert_eq!(password, "hush ");
     assert!(
-        doubts[0].contains("secret has leading or trailing whitespace or an invisible character"),
-        "{doubts:?}"
+        warnings[0].contains("secret has leading or trailing whitespace or an invisible character"),
+        "{warnings:?}"
     );
     assert!(read(b"\n").1[0].contains("secret is empty"));
     assert!(load(wallet.as_bytes(), b"h\xfcsh").unwrap_err().contains("not valid UTF-8"));

@@ -44,18 +44,18 @@ fn only_a_loopback_address_can_replace_a_provider() {
 }
 
 #[tokio::test]
-async fn doctor_tells_working_credentials_from_wrong_ones_without_paying() {
+async fn doctor_checks_credentials_without_paying() {
     let fake = Fake::paypal(Arc::new(SystemClock)).await.unwrap();
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("secret");
     let config: Config = parse(&paypal(&file, &fake.url()), &[]).unwrap();
-    for (secret, is_fine) in [(None, false), (Some("mistyped"), false), (Some(SECRET), true)] {
+    for (secret, is_valid) in [(None, false), (Some("mistyped"), false), (Some(SECRET), true)] {
         if let Some(secret) = secret {
             std::fs::write(&file, format!("{secret}\n")).unwrap();
         }
         let findings = gateways::examine(&config.raw).await;
         assert_eq!(findings.len(), 1);
-        assert_eq!(findings[0].severity != Severity::Problem, is_fine, "{findings:?}");
+        assert_eq!(findings[0].severity != Severity::Problem, is_valid, "{findings:?}");
         assert!(!findings[0].seen.contains("mistyped"));
     }
     assert_eq!(fake.payments(), []);

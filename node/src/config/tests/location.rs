@@ -16,7 +16,7 @@ fn with(keys: &str) -> String {
 }
 
 #[test]
-fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
+fn location_is_normalized_and_paths_are_resolved() {
     let raw = parse(&with(BUCKET), &[]).unwrap().raw;
     let secret = Path::new("/etc/raftpool/s3-secret").to_owned();
     assert_eq!(raw.secret_files(), [("backup.remote.secret_key_file", secret)]);
@@ -30,7 +30,7 @@ fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
 }
 
 #[test]
-fn each_mistake_in_a_location_names_its_key() {
+fn location_errors_name_the_key() {
     for (good, bad, expected) in [
         ("key_id = \"AKIA1\"", "", "key_id: is required"),
         ("AKIA1", "AKIA 1", "key_id: invalid"),

@@ -52,7 +52,7 @@ fn the_example_is_valid_and_shows_the_defaults() {
 }
 
 #[test]
-fn what_monero_does_not_support_is_rejected_by_name() {
+fn unsupported_monero_settings_are_rejected() {
     let options = |line: &str| format!("[coins.monero.options]\n{line}");
     for (more, expected) in [
         (
@@ -82,7 +82,7 @@ fn what_monero_does_not_support_is_rejected_by_name() {
 }
 
 #[test]
-fn a_coins_section_accepts_the_aliases_of_the_top_level_section() {
+fn coin_section_accepts_top_level_aliases() {
     let interval_ms = |more: &str, environment: &[(&str, &str)]| {
         let config = parse(&file(more), environment).unwrap();
         let coin = config.coin(Some("monero")).unwrap();

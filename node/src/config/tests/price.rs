@@ -11,7 +11,7 @@ fn with(keys: &str, sources: &[(&str, &str)]) -> String {
 }
 
 #[test]
-fn the_price_feed_is_off_by_default_and_its_mistakes_are_named() {
+fn price_feed_is_optional_and_validated() {
     assert!(parse(EXAMPLE, &[]).unwrap().raw.price.is_none());
     let (a, b) = (("https://a.example/x", "/p"), (" https://b.example/x", "/p"));
     let config = parse(&with("currency = \" eur\"", &[a, b]), &[]).unwrap();
@@ -30,9 +30,9 @@ fn the_price_feed_is_off_by_default_and_its_mistakes_are_named() {
 
 #[test]
 fn gateways_without_a_feed_in_their_currency_cause_a_warning() {
-    let terms = "[settings.gateway]\nproviders = [\"paypal\"]\ncurrency = \"eur\"\n";
+    let settings = "[settings.gateway]\nproviders = [\"paypal\"]\ncurrency = \"eur\"\n";
     let sources = [("https://a.example/x", "/p"), ("https://b.example/x", "/p")];
-    let warnings = |text: String| parse(&(text + terms), &[]).unwrap().doubts().join("\n");
+    let warnings = |text: String| parse(&(text + settings), &[]).unwrap().warnings().join("\n");
     assert_eq!(warnings(with("currency = \"EUR\"", &sources)), "");
     let mismatch = warnings(with("", &sources));
     let expected = "price.currency is USD, but settings.gateway.currency is EUR";

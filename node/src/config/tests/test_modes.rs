@@ -11,7 +11,7 @@ fn keys(config: &Config) -> Vec<String> {
 }
 
 #[test]
-fn each_coin_on_mainnet_hashes_whatever_the_file_says() {
+fn mainnet_coins_always_use_full_verification() {
     use VerificationMode::{Full, WithoutHashing};
     let both = ["stratum.verification", "coins.monero.stratum.verification"];
     for (network, modes, overridden) in
@@ -31,7 +31,7 @@ fn each_coin_on_mainnet_hashes_whatever_the_file_says() {
 }
 
 #[test]
-fn every_kind_of_sandbox_is_reported_on_mainnet_and_live_credentials_are_not() {
+fn only_sandbox_gateways_are_reported_on_mainnet() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("secret");
     let paypal = "client_id = \"id\"";

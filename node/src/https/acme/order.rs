@@ -9,31 +9,31 @@ use instant_acme::{
 };
 use raftpool_proto::node::ChallengeText;
 
-use super::shared::{self, account_text};
+use super::store::{self, serialize_account};
 use super::transport::Transport;
 use crate::config::{AcmeSection, Proof};
 
 /// Problem type for an account that the CA does not know (RFC 8555, section 6.7).
 const NO_SUCH_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
 /// Polling schedule and timeout for validation, and again for issuance.
-const PATIENCE: RetryPolicy = RetryPolicy::new()
+const POLL_POLICY: RetryPolicy = RetryPolicy::new()
     .initial_delay(Duration::from_millis(500))
     .backoff(1.5)
     .timeout(Duration::from_secs(120));
 
 /// Loads the stored account, or returns `None` if there is none for the configured CA.
-pub(super) async fn known_account(
+pub(super) async fn load_account(
     section: &AcmeSection,
     transport: &Transport,
-    known: Option<shared::Account>,
+    stored: Option<store::Account>,
 ) -> anyhow::Result<Option<Account>> {
-    let is_of_authority =
-        |account: &shared::Account| account.credentials["directory"] == section.directory.as_str();
-    let Some(known) = known.filter(is_of_authority) else {
+    let is_for_this_ca =
+        |account: &store::Account| account.credentials["directory"] == section.directory.as_str();
+    let Some(stored) = stored.filter(is_for_this_ca) else {
         return Ok(None);
     };
     let credentials =
-        serde_json::from_value(known.credentials).context("cannot parse the ACME account")?;
+        serde_json::from_value(stored.credentials).context("cannot parse the ACME account")?;
     let builder = Account::builder_with_http(Box::new(transport.clone()));
     let account = builder.from_credentials(credentials).await;
     let account = account.context("cannot load the existing ACME account")?;
@@ -48,15 +48,15 @@ pub(super) async fn new_account(
     let contact = section.contact.iter().map(|to| format!("mailto:{to}"));
     let contact: Vec<_> = contact.collect();
     let contact: Vec<&str> = contact.iter().map(String::as_str).collect();
-    let wanted = NewAccount {
+    let request = NewAccount {
         contact: &contact,
         terms_of_service_agreed: section.agrees_to_terms,
         only_return_existing: false,
     };
     let builder = Account::builder_with_http(Box::new(transport.clone()));
-    let made = builder.create(&wanted, section.directory.clone(), None);
-    let (account, credentials) = made.await.context("cannot create an ACME account")?;
-    let text = account_text(account.key_thumbprint(), &credentials)?;
+    let created = builder.create(&request, section.directory.clone(), None);
+    let (account, credentials) = created.await.context("cannot create an ACME account")?;
+    let text = serialize_account(account.key_thumbprint(), &credentials)?;
     Ok((account, text))
 }
 
@@ -95,11 +95,11 @@ pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::R
         Proof::Dns => ChallengeType::Dns01,
     };
     if !validate(&mut order, &kind).await? {
-        let doubts = doubts(&mut order).await;
+        let doubts = validation_errors(&mut order).await;
         bail!("domain validation failed: {doubts}");
     }
     let key = order.finalize().await.context("cannot finalize the certificate order")?;
-    let chain = order.poll_certificate(&PATIENCE).await;
+    let chain = order.poll_certificate(&POLL_POLICY).await;
     let mut pem = chain.context("cannot download the certificate")?;
     if !pem.ends_with('\n') {
         pem.push('\n');
@@ -128,7 +128,7 @@ async fn texts(order: &mut Order) -> anyhow::Result<Vec<ChallengeText>> {
 
 /// Requests validation of all names, and returns whether the CA has validated them.
 async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<bool> {
-    if let Err(error) = prove(order, kind).await {
+    if let Err(error) = request_validation(order, kind).await {
         // A CA can finish a validation before it responds to the request for it. instant-acme then
         // returns the failed challenge's error as if the request were rejected, and only the
         // order's status distinguishes the two.
@@ -137,7 +137,7 @@ async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<boo
             _ => Err(error),
         };
     }
-    match order.poll_ready(&PATIENCE).await {
+    match order.poll_ready(&POLL_POLICY).await {
         Ok(status) => Ok(status == OrderStatus::Ready),
         Err(Error::Api(_)) => Ok(false),
         Err(error) => Err(error).context("cannot complete domain validation"),
@@ -145,7 +145,7 @@ async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<boo
 }
 
 /// Marks each pending challenge as ready for validation.
-async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
+async fn request_validation(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
     let mut authorizations = order.authorizations();
     while let Some(authorization) = authorizations.next().await {
         let mut authorization = authorization.context("cannot fetch the ACME authorization")?;
@@ -163,8 +163,8 @@ async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
 }
 
 /// Collects the CA's errors for the names that failed validation.
-async fn doubts(order: &mut Order) -> String {
-    let mut doubts = Vec::new();
+async fn validation_errors(order: &mut Order) -> String {
+    let mut validation_errors = Vec::new();
     let mut authorizations = order.authorizations();
     while let Some(Ok(mut authorization)) = authorizations.next().await {
         // The cached state predates the validation.
@@ -172,11 +172,11 @@ async fn doubts(order: &mut Order) -> String {
             continue;
         };
         let errors = state.challenges.iter().filter_map(|one| one.error.as_ref());
-        doubts.extend(errors.map(|error| format!("{}: {error}", state.identifier())));
+        validation_errors.extend(errors.map(|error| format!("{}: {error}", state.identifier())));
     }
-    match doubts.is_empty() {
+    match validation_errors.is_empty() {
         true => "the CA gave no reason".to_owned(),
-        false => doubts.join("; "),
+        false => validation_errors.join("; "),
     }
 }
 

@@ -9,13 +9,13 @@ use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::sign::CertifiedKey;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-pub(super) struct Issued {
+pub(super) struct IssuedCertificate {
     pub(super) certificate: CertificateDer<'static>,
     pub(super) from_ms: u64,
     pub(super) until_ms: u64,
 }
 
-impl Issued {
+impl IssuedCertificate {
     /// Parses a PEM bundle. Fails unless it has a certificate and the matching key.
     pub(super) fn read(pem: &str) -> anyhow::Result<Self> {
         let chain = CertificateDer::pem_slice_iter(pem.as_bytes());
@@ -28,13 +28,13 @@ impl Issued {
         CertifiedKey::from_der(chain, key, &provider)
             .context("invalid private key for this certificate")?;
         let (from_ms, until_ms) =
-            times_of(&certificate).context("cannot read the certificate's validity period")?;
+            validity_ms(&certificate).context("cannot read the certificate's validity period")?;
         ensure!(from_ms < until_ms, "the certificate expires before it becomes valid");
         Ok(Self { certificate, from_ms, until_ms })
     }
 
     /// Returns whether the certificate is valid for all of `names`.
-    pub(super) fn is_for(&self, names: &[String]) -> bool {
+    pub(super) fn covers(&self, names: &[String]) -> bool {
         let Ok(certificate) = ParsedCertificate::try_from(&self.certificate) else {
             return false;
         };
@@ -46,13 +46,13 @@ impl Issued {
     }
 
     /// Returns the time at which a third of the lifetime remains.
-    pub(super) fn old_at_ms(&self) -> u64 {
+    pub(super) fn renew_by_ms(&self) -> u64 {
         self.until_ms - (self.until_ms - self.from_ms) / 3
     }
 }
 
 /// Returns the start and end of the validity period.
-fn times_of(certificate: &CertificateDer<'_>) -> anyhow::Result<(u64, u64)> {
+fn validity_ms(certificate: &CertificateDer<'_>) -> anyhow::Result<(u64, u64)> {
     let (_, parsed) = X509Certificate::from_der(certificate)?;
     let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
     let validity = parsed.validity();
@@ -66,7 +66,7 @@ pub(super) mod tests {
     use super::*;
 
     /// Creates a bundle that is valid for three years from January 1 of `year`.
-    pub(in super::super) fn made(names: &[&str], year: i32) -> String {
+    pub(in super::super) fn self_signed_pem(names: &[&str], year: i32) -> String {
         let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
         let mut params = CertificateParams::new(names).unwrap();
         params.not_before = date_time_ymd(year, 1, 1);
@@ -76,20 +76,20 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn it_is_old_when_a_third_is_left_and_good_for_its_names_alone() {
-        let pem = made(&["pool.example", "eu.pool.example"], 2027);
-        let issued = Issued::read(&pem).unwrap();
+    fn certificate_reports_renewal_time_and_covered_names() {
+        let pem = self_signed_pem(&["pool.example", "eu.pool.example"], 2027);
+        let issued = IssuedCertificate::read(&pem).unwrap();
         let year_ms = 365 * 86_400_000;
-        let left_ms = issued.until_ms - issued.old_at_ms();
+        let left_ms = issued.until_ms - issued.renew_by_ms();
         assert!(left_ms.abs_diff(year_ms) < 2 * 86_400_000, "{left_ms}");
-        let is_for = |names: &[&str]| {
+        let covers = |names: &[&str]| {
             let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
-            issued.is_for(&names)
+            issued.covers(&names)
         };
-        assert!(is_for(&["pool.example", "eu.pool.example"]));
-        assert!(!is_for(&["*.pool.example"]));
-        assert!(!is_for(&["pool.example", "us.pool.example"]));
+        assert!(covers(&["pool.example", "eu.pool.example"]));
+        assert!(!covers(&["*.pool.example"]));
+        assert!(!covers(&["pool.example", "us.pool.example"]));
         let (certificate, _) = pem.split_once("-----BEGIN PRIVATE").unwrap();
-        assert!(Issued::read(certificate).is_err(), "without its key");
+        assert!(IssuedCertificate::read(certificate).is_err(), "without its key");
     }
 }

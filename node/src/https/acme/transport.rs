@@ -12,7 +12,7 @@ use hyper::header::RETRY_AFTER;
 use hyper::{Request, Response, StatusCode};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use parking_lot::Mutex;
-use raftpool_notify::http::{Authorities, Client};
+use raftpool_notify::http::{Client, TrustRoots};
 use tokio::time::Instant;
 
 /// Timeout for one request.
@@ -36,7 +36,7 @@ impl Transport {
         };
         let pem = file.map(read).transpose()?;
         Ok(Self {
-            client: Client::new(pem.as_deref().map_or(Authorities::System, Authorities::Only))?,
+            client: Client::new(pem.as_deref().map_or(TrustRoots::System, TrustRoots::Only))?,
             pause: Arc::default(),
         })
     }
@@ -50,7 +50,7 @@ impl Transport {
         let url = request.uri().clone();
         ensure!(url.scheme_str() == Some("https"), "{url} is not an https:// URL");
         let response = self.client.send(request).await?;
-        if let Some(pause) = pause_in(&response) {
+        if let Some(pause) = retry_after(&response) {
             *self.pause.lock() = Some(Instant::now() + pause);
         }
         Ok(response)
@@ -65,11 +65,11 @@ impl HttpClient for Transport {
         let url = request.uri().to_string();
         let sending = tokio::time::timeout(TIMEOUT, self.clone().send(request));
         Box::pin(async move {
-            let answer = match sending.await {
-                Ok(answer) => answer,
+            let result = match sending.await {
+                Ok(result) => result,
                 Err(_) => Err(anyhow::anyhow!("timed out")),
             };
-            match answer.with_context(|| format!("request to {url} failed")) {
+            match result.with_context(|| format!("request to {url} failed")) {
                 Ok(response) => {
                     let (parts, body) = response.into_parts();
                     let body = Box::new(body);
@@ -83,13 +83,13 @@ impl HttpClient for Transport {
 
 /// Returns the `Retry-After` delay of a 429 or 503 response. Pending resources also send the
 /// header, but the library polls those itself.
-fn pause_in(response: &Response<Bytes>) -> Option<Duration> {
-    let is_refusal = matches!(
+fn retry_after(response: &Response<Bytes>) -> Option<Duration> {
+    let is_throttled = matches!(
         response.status(),
         StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE
     );
     let seconds = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
-    let seconds: u64 = seconds.trim().parse().ok().filter(|_| is_refusal)?;
+    let seconds: u64 = seconds.trim().parse().ok().filter(|_| is_throttled)?;
     Some(Duration::from_secs(seconds.min(PAUSE_MAX_S)))
 }
 
@@ -98,10 +98,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_refusal_says_for_how_long_to_stay_away() {
+    fn retry_after_is_honoured_only_for_429_and_503() {
         let pause = |status: u16, after: &str| {
             let response = Response::builder().status(status).header(RETRY_AFTER, after);
-            pause_in(&response.body(Bytes::new()).unwrap())
+            retry_after(&response.body(Bytes::new()).unwrap())
         };
         assert_eq!(pause(429, "120"), Some(Duration::from_secs(120)));
         assert_eq!(pause(503, "999999999"), Some(Duration::from_secs(PAUSE_MAX_S)));

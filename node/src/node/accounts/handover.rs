@@ -11,7 +11,7 @@ use raftpool_ledger::Cluster;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
-use super::keys::{KEY_FAULT, KeyFit};
+use super::keys::{KEY_FAULT, KeyStatus};
 
 /// Interval between checks. It exceeds the interval at which a node checks its own key, so that a
 /// successor's report is never older than the reason for the transfer.
@@ -21,14 +21,14 @@ const INTERVAL: Duration = Duration::from_secs(7);
 pub(in crate::node) async fn run(
     raft: Arc<RaftNode>,
     control: Arc<dyn ClusterControl>,
-    fit: watch::Receiver<KeyFit>,
+    key_status: watch::Receiver<KeyStatus>,
 ) {
-    let mut was_lacking = false;
+    let mut was_missing = false;
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let is_lacking = fit.borrow().trouble.is_some();
-        if std::mem::replace(&mut was_lacking, is_lacking)
-            && is_lacking
+        let is_missing = key_status.borrow().problem.is_some();
+        if std::mem::replace(&mut was_missing, is_missing)
+            && is_missing
             && raft.leadership().is_leader()
         {
             let status = control.status().await;
@@ -47,9 +47,9 @@ pub(in crate::node) async fn run(
 }
 
 fn has_key(node: &ClusterNode) -> bool {
-    let Some(vitals) = &node.vitals else {
+    let Some(report) = &node.vitals else {
         return false;
     };
     let is_available = node.is_voter && node.serving && node.drain_phase.is_none();
-    is_available && vitals.faults.iter().all(|fault| fault.kind != KEY_FAULT)
+    is_available && report.faults.iter().all(|fault| fault.kind != KEY_FAULT)
 }

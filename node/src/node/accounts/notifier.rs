@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use raftpool_api::ClusterControl;
 use raftpool_api::dto::panel::HealthFinding;
-use raftpool_api::notices::unsubscribe_url;
-use raftpool_api::panel::judge_coins;
+use raftpool_api::notifications::unsubscribe_url;
+use raftpool_api::panel::merge_coin_findings;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};
@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::NodeAccounts;
-use super::keys::KeyFit;
+use super::keys::KeyStatus;
 use crate::system::SystemClock;
 
 /// The dependencies of the notification service.
@@ -32,14 +32,14 @@ impl Notifier {
     /// ledger for a leader whose keys do.
     pub(in crate::node) async fn run(
         self,
-        mut fit: watch::Receiver<KeyFit>,
+        mut key_status: watch::Receiver<KeyStatus>,
         stop: CancellationToken,
     ) {
         let notifier = Arc::new(self);
-        while comes_to(&mut fit, true, &stop).await {
+        while wait_for_may_send(&mut key_status, true, &stop).await {
             let pause = stop.child_token();
             let watching = async {
-                comes_to(&mut fit, false, &stop).await;
+                wait_for_may_send(&mut key_status, false, &stop).await;
                 pause.cancel();
             };
             tokio::join!(notifier.service().run(pause.clone()), watching);
@@ -55,7 +55,7 @@ impl Notifier {
         Service {
             cluster: self.cluster.clone(),
             clock: Arc::new(SystemClock),
-            ways: self.accounts.ways.clone(),
+            transports: self.accounts.transports.clone(),
             keys: self.accounts.keys.clone(),
             host: self.clone(),
             url: self.accounts.site_url.clone(),
@@ -65,15 +65,16 @@ impl Notifier {
 }
 
 /// Waits until the key status equals `may_send`. Returns `false` if the node stops first.
-async fn comes_to(
-    fit: &mut watch::Receiver<KeyFit>,
+async fn wait_for_may_send(
+    key_status: &mut watch::Receiver<KeyStatus>,
     may_send: bool,
     stop: &CancellationToken,
 ) -> bool {
-    let waiting = async { fit.wait_for(|fit| fit.may_send == may_send).await.is_ok() };
-    let has_come = stop.run_until_cancelled(waiting).await == Some(true);
+    let waiting =
+        async { key_status.wait_for(|key_status| key_status.may_send == may_send).await.is_ok() };
+    let is_reached = stop.run_until_cancelled(waiting).await == Some(true);
     // The channel keeps its last value after the sender is dropped, so check that it is still open.
-    has_come && fit.has_changed().is_ok()
+    is_reached && key_status.has_changed().is_ok()
 }
 
 impl Host for Notifier {
@@ -83,7 +84,7 @@ impl Host for Notifier {
             if !coin.params.id.is_default() {
                 // Exclude node-level findings, which are reported for the default coin.
                 let own = std::mem::take(&mut status.findings);
-                judge_coins(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
+                merge_coin_findings(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
             }
             Some(status.findings.into_iter().map(alarm).collect())
         })

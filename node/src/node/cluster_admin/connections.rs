@@ -16,7 +16,7 @@ use raftpool_proto::node::{
 };
 
 use super::{ClusterAdmin, REPORT_TIMEOUT};
-use crate::coins::{AskPeers, CoinPeers};
+use crate::coins::{CoinPeers, PeerRpc};
 use crate::node::coin::NodeCoin;
 
 /// Maximum number of workers in a response, regardless of the request.
@@ -39,8 +39,8 @@ impl ClusterAdmin {
         let mut responses = vec![(own_id, Some(own_connections(coin, &request)))];
         let peers = CoinPeers::new(self.raft.clone(), coin.id);
         let others = peers.other_members();
-        let asked = others.iter().map(|id| connections_of(&peers, *id, &request));
-        let received = join_all(asked).await;
+        let requests = others.iter().map(|id| request_connections(&peers, *id, &request));
+        let received = join_all(requests).await;
         responses.extend(others.iter().copied().zip(received));
         responses.sort_by_key(|(node_id, _)| *node_id);
 
@@ -64,20 +64,20 @@ pub(super) fn own_connections(
     request: &ConnectionsRequest,
 ) -> ConnectionsResponse {
     let serving = &coin.serving;
-    let sessions = serving.look_mining(|mining| mining.stratum.sessions_of(&request.miner));
+    let sessions = serving.inspect_mining(|mining| mining.stratum.sessions_of(&request.miner));
     let sessions = sessions.unwrap_or_default().into_iter();
     summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
 }
 
 /// Returns `None` if the node is unreachable or does not support the request.
-async fn connections_of(
+async fn request_connections(
     peers: &CoinPeers,
     node_id: u64,
     request: &ConnectionsRequest,
 ) -> Option<ConnectionsResponse> {
     let request = NodeRequest { request: Some(Request::Connections(request.clone())) };
     let request = Bytes::from(request.encode_to_vec());
-    let response = peers.ask(node_id, request, REPORT_TIMEOUT).await.ok()?;
+    let response = peers.request(node_id, request, REPORT_TIMEOUT).await.ok()?;
     match NodeResponse::decode(response).ok()?.response? {
         Response::Connections(connections) => Some(connections),
         _ => None,
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn connections_are_counted_by_worker_and_ip_address_within_the_limits() {
+    fn connections_are_grouped_by_worker_and_ip_within_limits() {
         let session = |worker: &str, ip: &str| (worker.to_owned(), ip.parse::<IpAddr>().unwrap());
         let mut sessions = vec![
             session("d", "192.0.2.1"),

@@ -2,7 +2,7 @@
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicFacts};
-use raftpool_api::dto::names::{DrainPhaseName, SchemeName};
+use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
@@ -45,9 +45,9 @@ pub(super) fn describe(
     match status {
         Ok(status) => {
             let mut checkpoints = status.checkpoints.iter();
-            let compared = checkpoints.find(|known| Some(known.index) == compared_index);
-            node.digest = compared.map(|known| hex::encode(&known.digest[..4]));
-            node.digest_index = compared.map(|known| known.index);
+            let compared = checkpoints.find(|checkpoint| Some(checkpoint.index) == compared_index);
+            node.digest = compared.map(|checkpoint| hex::encode(&checkpoint.digest[..4]));
+            node.digest_index = compared.map(|checkpoint| checkpoint.index);
             node.command_version = Some(status.command_version);
             node.role = status.role.into();
             node.term = Some(status.term);
@@ -80,7 +80,7 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.started_at_ms = Some(report.started_at_ms);
     let drain_phase = Some(report.drain_phase).filter(|phase| !phase.is_empty());
     node.drain_phase = drain_phase.map(DrainPhaseName::from);
-    node.public = report.public.map(public_facts);
+    node.public = report.public.map(public_info);
     // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
     if !report.serving {
@@ -89,24 +89,24 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.errors.extend(report.errors);
 }
 
-fn public_facts(public: PublicReport) -> PublicFacts {
-    let given = |text: String| Some(text).filter(|text| !text.is_empty());
+fn public_info(public: PublicReport) -> PublicFacts {
+    let non_empty = |text: String| Some(text).filter(|text| !text.is_empty());
     let endpoint = |endpoint: MinerEndpoint| {
         Some(Endpoint {
             protocol: endpoint.protocol.into(),
-            host: given(endpoint.host),
+            host: non_empty(endpoint.host),
             // Skip an endpoint with an invalid port, which can only come from an incompatible
             // version.
             port: u16::try_from(endpoint.port).ok()?,
             encryption: endpoint.encryption.into(),
             starting_difficulty: endpoint.starting_difficulty.into(),
-            default_scheme: given(endpoint.default_scheme).map(SchemeName::from),
+            default_scheme: non_empty(endpoint.default_scheme).map(SchemeName::from),
         })
     };
     PublicFacts {
-        name: given(public.name),
-        region: given(public.region),
-        api_url: given(public.api_url),
+        name: non_empty(public.name),
+        region: non_empty(public.region),
+        api_url: non_empty(public.api_url),
         endpoints: public.endpoints.into_iter().filter_map(endpoint).collect(),
     }
 }

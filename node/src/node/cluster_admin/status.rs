@@ -6,8 +6,8 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use raftpool_api::control::{Connections, ConnectionsQuery};
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, MemberChange};
-use raftpool_api::panel::judge;
-use raftpool_api::{ChangeRefusal, ClusterControl, MemberChanged};
+use raftpool_api::panel::evaluate;
+use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
@@ -17,9 +17,9 @@ use raftpool_raft::ChangeError;
 use tokio::time::Instant;
 
 use super::describe::describe;
-use super::{ClusterAdmin, STATUS_REUSE, in_ms, newest_common_checkpoint};
+use super::{ClusterAdmin, STATUS_CACHE_TTL, ceil_ms, newest_common_checkpoint};
 use crate::node::coin::NodeCoin;
-use crate::node::facts::waiting_for;
+use crate::node::live_info::wait_reason;
 use crate::system::now_ms;
 
 /// The cluster status of every supported coin. Each covers the nodes as a whole and that coin on
@@ -35,42 +35,42 @@ pub(in crate::node) struct CoinControl {
 impl ClusterAdmin {
     /// Returns the statuses, cached for up to about a second.
     pub(in crate::node) async fn statuses(&self) -> Statuses {
-        let mut newest = self.newest.lock().await;
-        if let Some((at, statuses)) = &*newest
-            && at.elapsed() < STATUS_REUSE
+        let mut cached = self.cached.lock().await;
+        if let Some((at, statuses)) = &*cached
+            && at.elapsed() < STATUS_CACHE_TTL
         {
             return statuses.clone();
         }
         let statuses = self.survey().await;
-        *newest = Some((Instant::now(), statuses.clone()));
+        *cached = Some((Instant::now(), statuses.clone()));
         statuses
     }
 
     /// Queries all members, bypassing and updating the cache.
-    pub(in crate::node) async fn look_again(&self) -> Statuses {
-        let mut newest = self.newest.lock().await;
+    pub(in crate::node) async fn refresh_statuses(&self) -> Statuses {
+        let mut cached = self.cached.lock().await;
         let statuses = self.survey().await;
-        *newest = Some((Instant::now(), statuses.clone()));
+        *cached = Some((Instant::now(), statuses.clone()));
         statuses
     }
 
     async fn survey(&self) -> Statuses {
-        let survey = self.raft.survey().await;
+        let survey = self.raft.member_statuses().await;
         let status = self.raft.status();
-        let asked = survey.iter().map(|(member, _)| self.report_of(member));
-        let reports = join_all(asked).await;
+        let requests = survey.iter().map(|(member, _)| self.report_of(member));
+        let reports = join_all(requests).await;
         let compared_index = newest_common_checkpoint(&survey);
         let leadership = self.raft.leadership();
         let common = ClusterStatus {
             cluster_id: hex::encode(self.raft.identity().cluster_id),
             node_id: leadership.node_id,
             is_member: status.joined,
-            waiting_for: (!status.joined).then(|| waiting_for(&self.raft)),
+            waiting_for: (!status.joined).then(|| wait_reason(&self.raft)),
             health: Health::Healthy,
             leader_id: leadership.leader_id,
             term: leadership.term,
             next_node_id: self.raft.ids_up_to() + 1,
-            round_trip_max_ms: Some(in_ms(self.raft.round_trip_max())),
+            round_trip_max_ms: Some(ceil_ms(self.raft.round_trip_max())),
             finalized_version: Some(status.finalized_version).filter(|version| *version > 0),
             problems: Vec::new(),
             findings: Vec::new(),
@@ -79,17 +79,18 @@ impl ClusterAdmin {
         let mut statuses = BTreeMap::new();
         for coin in self.coins.iter() {
             let (mut cluster, mut unconfigured) = (common.clone(), Vec::new());
-            for ((member, said), report) in survey.iter().zip(&reports) {
+            for ((member, node_status), report) in survey.iter().zip(&reports) {
                 let report = report_for(coin, report);
                 if report.as_ref().is_ok_and(|report| report.is_unconfigured) {
                     unconfigured.push(member.node_id);
                 }
-                let mut node = describe(member.clone(), said.clone(), report, compared_index);
-                node.round_trip_ms = status.round_trips.get(&node.id).copied().map(in_ms);
+                let mut node =
+                    describe(member.clone(), node_status.clone(), report, compared_index);
+                node.round_trip_ms = status.round_trips.get(&node.id).copied().map(ceil_ms);
                 cluster.nodes.push(node);
             }
             if coin.is_added() {
-                judge_coin(&mut cluster, coin, &unconfigured);
+                evaluate_coin(&mut cluster, coin, &unconfigured);
             }
             statuses.insert(coin.id, cluster);
         }
@@ -117,14 +118,14 @@ impl ClusterControl for CoinControl {
         &self,
         change: MemberChange,
         author: String,
-    ) -> BoxFuture<'_, Result<MemberChanged, ChangeRefusal>> {
+    ) -> BoxFuture<'_, Result<MemberChangeStatus, MemberChangeError>> {
         Box::pin(async {
-            let made = self.admin.make(change, author).await;
-            *self.admin.newest.lock().await = None;
-            made.map_err(|error| match error {
-                ChangeError::NotLed(reason) => ChangeRefusal::NotLed(reason),
-                ChangeError::Refused(reason) => ChangeRefusal::Refused(reason),
-                ChangeError::Unknown(reason) => ChangeRefusal::Unknown(reason),
+            let result = self.admin.apply_change(change, author).await;
+            *self.admin.cached.lock().await = None;
+            result.map_err(|error| match error {
+                ChangeError::NotLeader(reason) => MemberChangeError::NoLeader(reason),
+                ChangeError::Rejected(reason) => MemberChangeError::Rejected(reason),
+                ChangeError::Unknown(reason) => MemberChangeError::Unknown(reason),
             })
         })
     }
@@ -142,7 +143,7 @@ fn report_for(coin: &NodeCoin, report: &Result<NodeReport, String>) -> Result<No
 
 /// Evaluates a coin's health. A node without the coin's section is not a problem as long as another
 /// node serves the coin's miners.
-fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]) {
+fn evaluate_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]) {
     let set_serving = |nodes: &mut [ClusterNode], serving: bool| {
         for node in nodes.iter_mut().filter(|it| unconfigured.contains(&it.id)) {
             node.serving = serving;
@@ -152,6 +153,6 @@ fn judge_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u64]
     set_serving(&mut cluster.nodes, is_served);
     // An unreadable ledger has its own finding.
     let paused = read(&*coin.cluster, |state| LedgerView::new(state).payouts_paused());
-    judge(cluster, paused.ok().flatten().as_deref(), now_ms());
+    evaluate(cluster, paused.ok().flatten().as_deref(), now_ms());
     set_serving(&mut cluster.nodes, false);
 }

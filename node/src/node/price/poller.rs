@@ -7,7 +7,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Price, PriceAction, SetPrice};
 use raftpool_ledger::price::Prices;
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
-use raftpool_notify::http::{Authorities, Client};
+use raftpool_notify::http::{Client, TrustRoots};
 use tokio::time::Instant;
 
 use super::source;
@@ -33,7 +33,7 @@ impl Poller {
     /// Fails if the system has no trusted CA certificates.
     pub(crate) fn new(config: PriceSection) -> anyhow::Result<Self> {
         Ok(Self {
-            client: Client::new(Authorities::System)?,
+            client: Client::new(TrustRoots::System)?,
             source_timeout: SOURCE_TIMEOUT,
             next_poll: Instant::now(),
             sources: Sources::new(&config.source),

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_and_strings_are_found_by_pointer_and_keep_every_digit() {
+    fn pointer_extracts_numbers_and_strings_without_rounding() {
         for (body, pointer, nano) in [
             (r#"{"xelis": {"usd": 5.1e-05}}"#, "/xelis/usd", 51_000),
             (r#"{"code":0,"data":[{"last":"0.0512"}]}"#, "/data/0/last", 51_200_000),
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_price_that_its_source_dates_too_early_is_ignored() {
+    fn outdated_price_is_ignored() {
         let dated = |time: &str| price(&format!(r#"{{"p":1,"t":{time}}}"#), "/p", Some("/t"));
         assert!(dated("1700000000").is_ok() && dated("1700000000000").is_ok());
         for time in ["1699999999", "1699999999999", "null"] {

@@ -20,7 +20,7 @@ pub(super) struct Sources(Vec<History>);
 #[derive(Default)]
 struct History {
     host: String,
-    is_dated: bool,
+    has_timestamp: bool,
     /// The latest price, and when the source first returned it.
     quote: Option<(u64, u64)>,
     /// The start of the current run of faulty polls, and the latest problem.
@@ -31,7 +31,7 @@ impl Sources {
     pub(super) fn new(sources: &[PriceSource]) -> Self {
         let history = |source: &PriceSource| History {
             host: source.host().unwrap_or_default(),
-            is_dated: source.time_pointer.is_some(),
+            has_timestamp: source.time_pointer.is_some(),
             ..History::default()
         };
         Self(sources.iter().map(history).collect())
@@ -128,7 +128,7 @@ impl History {
     /// Returns how long the price has been unchanged. Returns 0 for a source with timestamps, for
     /// which an outdated price is already an error.
     fn unchanged_ms(&self, now_ms: u64) -> u64 {
-        let quote = self.quote.filter(|_| !self.is_dated);
+        let quote = self.quote.filter(|_| !self.has_timestamp);
         quote.map_or(0, |(_, since_ms)| now_ms.saturating_sub(since_ms))
     }
 }

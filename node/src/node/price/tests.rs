@@ -151,7 +151,7 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
 }
 
 #[tokio::test]
-async fn one_working_source_gives_no_price_and_every_failure_is_named() {
+async fn single_source_yields_no_price_and_failures_are_listed() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     // Bound but not listening, so that connections are refused and the port stays reserved.
     let dead = TcpSocket::new_v4().unwrap();
@@ -193,7 +193,7 @@ async fn only_the_leader_of_a_finalized_cluster_reports() {
 }
 
 #[tokio::test]
-async fn a_dead_or_disagreeing_source_is_reported_after_a_lifetime_while_the_price_continues() {
+async fn faulty_source_is_reported_after_one_price_lifetime() {
     let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
     let urls = ["moving", "moving?2", "error", "outlier"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
@@ -229,7 +229,7 @@ async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
 }
 
 #[tokio::test]
-async fn a_price_that_never_changes_expires_however_often_the_leader_changes() {
+async fn frozen_price_expires_despite_leader_changes() {
     let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
     let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
     for hour in 1..=8 {
@@ -254,7 +254,7 @@ async fn a_manual_price_that_the_feed_contradicts_is_reported() {
 }
 
 #[tokio::test]
-async fn an_offered_gateway_needs_a_price_in_its_currency_also_without_a_feed() {
+async fn gateway_needs_a_price_in_its_currency_even_without_a_feed() {
     let (cluster, clock) = (cluster(COMMAND_VERSION), clock());
     let mut feed = PriceFeed::new(None, cluster.clone(), clock.clone()).unwrap();
     feed.grace = Duration::ZERO;

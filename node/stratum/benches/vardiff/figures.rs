@@ -36,7 +36,7 @@ impl Figures {
         workers: u64,
     ) -> Self {
         let mut figures = Self::default();
-        let mut steady = Steady::default();
+        let mut steady = SteadyState::default();
         let worker = |start: f64, seed: u64| {
             Worker::new(rule(target_s, IDEAL * start), IDEAL / target_s, seed)
         };
@@ -44,18 +44,18 @@ impl Figures {
             let seed = seed.wrapping_mul(1_000_003).wrapping_add(number);
             // Starting at exactly the ideal difficulty would favour rules that rarely adjust.
             let start = 4_f64.powf(2.0 * Random::new(!seed).uniform() - 1.0);
-            steady.watch(worker(start, seed));
+            steady.observe(worker(start, seed));
 
             let mut ramp = worker(1e-3, seed);
-            right_after_s(&mut ramp, IDEAL);
+            convergence_s(&mut ramp, IDEAL);
             figures.ramp_shares += ramp.shares as f64;
-            figures.recovery_s += right_after_s(&mut worker(100.0, seed), IDEAL);
+            figures.recovery_s += convergence_s(&mut worker(100.0, seed), IDEAL);
 
             for (factor, sum_s) in [(10.0, &mut figures.faster_s), (0.1, &mut figures.slower_s)] {
                 let mut worker = worker(1.0, seed);
                 worker.run_until(HOUR_S);
                 worker.hashes_per_s *= factor;
-                *sum_s += right_after_s(&mut worker, IDEAL * factor);
+                *sum_s += convergence_s(&mut worker, IDEAL * factor);
             }
         }
         for sum in [
@@ -73,7 +73,7 @@ impl Figures {
 
 /// Returns the seconds until the job's difficulty is within a factor of two of `ideal`. Miners
 /// notice a larger error, and ckpool's band tolerates a smaller one indefinitely.
-fn right_after_s<R: Rule>(worker: &mut Worker<R>, ideal: f64) -> f64 {
+fn convergence_s<R: Rule>(worker: &mut Worker<R>, ideal: f64) -> f64 {
     let start_s = worker.now_s;
     while worker.now_s < start_s + LIMIT_S && (worker.difficulty / ideal).log2().abs() > 1.0 {
         worker.step(start_s + LIMIT_S);
@@ -83,7 +83,7 @@ fn right_after_s<R: Rule>(worker: &mut Worker<R>, ideal: f64) -> f64 {
 
 /// Steady-state sums over all workers.
 #[derive(Default)]
-struct Steady {
+struct SteadyState {
     hours: f64,
     changes: u64,
     shares: u64,
@@ -92,21 +92,21 @@ struct Steady {
     sum_of_squares: f64,
 }
 
-impl Steady {
+impl SteadyState {
     const WARM_UP_S: f64 = HOUR_S;
-    const WATCH_S: f64 = 4.0 * HOUR_S;
+    const OBSERVE_S: f64 = 4.0 * HOUR_S;
 
-    fn watch<R: Rule>(&mut self, mut worker: Worker<R>) {
+    fn observe<R: Rule>(&mut self, mut worker: Worker<R>) {
         worker.run_until(Self::WARM_UP_S);
         let (shares, changes) = (worker.shares, worker.changes);
-        while worker.now_s < Self::WARM_UP_S + Self::WATCH_S {
+        while worker.now_s < Self::WARM_UP_S + Self::OBSERVE_S {
             worker.run_until(worker.now_s + JOB_S);
-            let off = (worker.difficulty / IDEAL).ln();
+            let log_error = (worker.difficulty / IDEAL).ln();
             self.samples += 1.0;
-            self.sum += off;
-            self.sum_of_squares += off * off;
+            self.sum += log_error;
+            self.sum_of_squares += log_error * log_error;
         }
-        self.hours += Self::WATCH_S / HOUR_S;
+        self.hours += Self::OBSERVE_S / HOUR_S;
         self.shares += worker.shares - shares;
         self.changes += worker.changes - changes;
     }

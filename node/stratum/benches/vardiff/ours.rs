@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::simulation::Rule;
-use crate::vardiff::{Aim, Vardiff};
+use crate::vardiff::{Vardiff, VardiffTarget};
 
 pub(crate) struct Ours {
     vardiff: Vardiff,
@@ -15,8 +15,12 @@ pub(crate) struct Ours {
 impl Ours {
     pub(crate) fn new(target_s: f64, difficulty: f64) -> Self {
         let start = Instant::now();
-        let aim = Aim { interval_ms: (target_s * 1_000.0) as u64, minimum: 1, maximum: u64::MAX };
-        Self { vardiff: Vardiff::new(aim, difficulty as u64, false, start), start }
+        let target = VardiffTarget {
+            interval_ms: (target_s * 1_000.0) as u64,
+            minimum: 1,
+            maximum: u64::MAX,
+        };
+        Self { vardiff: Vardiff::new(target, difficulty as u64, false, start), start }
     }
 
     fn at(&self, now_s: f64) -> Instant {
@@ -37,12 +41,12 @@ impl Rule for Ours {
         self.vardiff.record(difficulty as u64, self.at(now_s));
     }
 
-    fn look(&mut self, now_s: f64) {
+    fn tick(&mut self, now_s: f64) {
         self.vardiff.tick(self.at(now_s));
     }
 
-    fn next_look_s(&self, now_s: f64) -> f64 {
-        let next = self.vardiff.next_look(self.at(now_s));
+    fn next_tick_s(&self, now_s: f64) -> f64 {
+        let next = self.vardiff.next_check(self.at(now_s));
         (next - self.start).as_secs_f64()
     }
 }

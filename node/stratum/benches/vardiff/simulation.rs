@@ -21,10 +21,10 @@ pub(crate) trait Rule {
     fn share(&mut self, difficulty: f64, now_s: f64);
 
     /// Called at the time last returned by `next_tick_s`.
-    fn look(&mut self, _now_s: f64) {}
+    fn tick(&mut self, _now_s: f64) {}
 
     /// Returns the time of the next timer tick, or infinity if the rule acts only on shares.
-    fn next_look_s(&self, _now_s: f64) -> f64 {
+    fn next_tick_s(&self, _now_s: f64) -> f64 {
         f64::INFINITY
     }
 }
@@ -70,9 +70,9 @@ pub(crate) struct Worker<R> {
     pub(crate) changes: u64,
     random: Random,
     /// Work until the next share, in multiples of the expected work per share.
-    missing: f64,
+    remaining_work: f64,
     next_job_s: f64,
-    next_look_s: f64,
+    next_tick_s: f64,
 }
 
 impl<R: Rule> Worker<R> {
@@ -85,9 +85,9 @@ impl<R: Rule> Worker<R> {
             difficulty: rule.difficulty(),
             shares: 0,
             changes: 0,
-            missing: random.exponential(),
+            remaining_work: random.exponential(),
             next_job_s: JOB_S * random.uniform(),
-            next_look_s: rule.next_look_s(0.0),
+            next_tick_s: rule.next_tick_s(0.0),
             random,
             rule,
         }
@@ -101,16 +101,16 @@ impl<R: Rule> Worker<R> {
 
     /// Advances to the next event, but not beyond `end_s`.
     pub(crate) fn step(&mut self, end_s: f64) {
-        let share_s = self.now_s + self.missing * self.difficulty / self.hashes_per_s;
-        let event_s = share_s.min(self.next_job_s).min(self.next_look_s).min(end_s);
+        let share_s = self.now_s + self.remaining_work * self.difficulty / self.hashes_per_s;
+        let event_s = share_s.min(self.next_job_s).min(self.next_tick_s).min(end_s);
         if event_s >= share_s {
-            self.missing = self.random.exponential();
+            self.remaining_work = self.random.exponential();
             self.shares += 1;
             self.now_s = share_s;
             self.rule.share(self.difficulty, share_s);
             return;
         }
-        self.missing -= (event_s - self.now_s) * self.hashes_per_s / self.difficulty;
+        self.remaining_work -= (event_s - self.now_s) * self.hashes_per_s / self.difficulty;
         self.now_s = event_s;
         if event_s >= self.next_job_s {
             self.next_job_s += JOB_S;
@@ -118,9 +118,9 @@ impl<R: Rule> Worker<R> {
             self.changes += u64::from(difficulty != self.difficulty);
             self.difficulty = difficulty;
             self.rule.job_sent(event_s);
-        } else if event_s >= self.next_look_s {
-            self.rule.look(event_s);
-            self.next_look_s = self.rule.next_look_s(event_s);
+        } else if event_s >= self.next_tick_s {
+            self.rule.tick(event_s);
+            self.next_tick_s = self.rule.next_tick_s(event_s);
         }
     }
 }

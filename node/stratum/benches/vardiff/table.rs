@@ -18,13 +18,13 @@ pub(crate) fn print(target_s: f64, seed: u64) {
         "               {:>9} {:>6} {:>6} {:>8} {:>9} {:>9} {:>9}",
         "steady", "/target", "of ln", "ramping", "start*100", "speed*10", "speed/10"
     );
-    line("Raftpool", Ours::new, target_s, seed);
-    line("ckpool", Ckpool::new, target_s, seed);
-    line("Miningcore", Miningcore::new, target_s, seed);
-    line("NOMP", Nomp::new, target_s, seed);
+    print_row("Raftpool", Ours::new, target_s, seed);
+    print_row("ckpool", Ckpool::new, target_s, seed);
+    print_row("Miningcore", Miningcore::new, target_s, seed);
+    print_row("NOMP", Nomp::new, target_s, seed);
 }
 
-fn line<R: Rule>(name: &str, rule: impl Fn(f64, f64) -> R, target_s: f64, seed: u64) {
+fn print_row<R: Rule>(name: &str, rule: impl Fn(f64, f64) -> R, target_s: f64, seed: u64) {
     let figures = Figures::measure(rule, target_s, seed, WORKERS);
     println!(
         "{name:<14} {:>9.2} {:>6.2} {:>6.2} {:>8.0} {:>9.0} {:>9.0} {:>9.0}",

@@ -15,11 +15,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::bans::{Bans, WORKER};
 use super::ledger_bans::LedgerBans;
-use crate::abuse::reputation::{Banned, Reputation};
+use crate::abuse::reputation::{BanInfo, Reputation};
 use crate::share::proposer::Proposer;
 
 /// How long a ban is proposed before it is left as a local ban.
-const PROPOSE_PATIENCE: Duration = Duration::from_secs(10);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval for polling the ledger's bans.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -32,11 +32,11 @@ pub(crate) struct BanProposer {
 impl BanProposer {
     /// Runs until `stop` is cancelled.
     pub(crate) async fn run(self, stop: CancellationToken) {
-        let must_look = AtomicBool::new(true);
+        let must_reload = AtomicBool::new(true);
         tokio::select! {
             () = stop.cancelled() => {}
-            () = follow(&self.bans, &self.proposer, &must_look) => {}
-            () = propose(&self.proposer, self.queue, &must_look) => {}
+            () = follow(&self.bans, &self.proposer, &must_reload) => {}
+            () = propose(&self.proposer, self.queue, &must_reload) => {}
         }
     }
 }
@@ -44,7 +44,7 @@ impl BanProposer {
 async fn propose(
     proposer: &Proposer,
     mut queue: mpsc::Receiver<Arc<Reputation>>,
-    must_look: &AtomicBool,
+    must_reload: &AtomicBool,
 ) {
     while let Some(reputation) = queue.recv().await {
         // The ban may have been lifted, or replaced by a broad ban, while it was queued.
@@ -58,16 +58,16 @@ async fn propose(
             reason: banned.reason.to_string(),
             until_ms: banned.until_ms,
         }));
-        let deadline = Instant::now() + PROPOSE_PATIENCE;
+        let deadline = Instant::now() + PROPOSE_TIMEOUT;
         match proposer.propose(&command, Some(deadline)).await {
             Ok(Outcome::Done) => {
                 tracing::debug!(miner, worker, "ban replicated to all nodes");
                 match changed_index(proposer) {
                     Ok(index) => reputation.note_stored(index),
-                    Err(error) => tell(&error),
+                    Err(error) => log_read_error(&error),
                 }
                 // The ban may have been lifted before this node marked it as stored.
-                must_look.store(true, Ordering::Relaxed);
+                must_reload.store(true, Ordering::Relaxed);
             }
             Ok(outcome) => tracing::warn!(
                 miner,
@@ -86,19 +86,19 @@ async fn propose(
 }
 
 /// Applies the ledger's bans whenever they change.
-async fn follow(bans: &Bans, proposer: &Proposer, must_look: &AtomicBool) {
+async fn follow(bans: &Bans, proposer: &Proposer, must_reload: &AtomicBool) {
     let mut interval = tokio::time::interval(FOLLOW_INTERVAL);
-    let mut seen = 0;
+    let mut last_index = 0;
     loop {
         interval.tick().await;
-        let must_look = must_look.swap(false, Ordering::Relaxed);
-        match read(bans, proposer, seen, must_look) {
+        let must_reload = must_reload.swap(false, Ordering::Relaxed);
+        match read(bans, proposer, last_index, must_reload) {
             Ok(None) => {}
             Ok(Some((changed, in_ledger))) => {
-                seen = changed;
+                last_index = changed;
                 bans.follow(&in_ledger, changed);
             }
-            Err(error) => tell(&error),
+            Err(error) => log_read_error(&error),
         }
     }
 }
@@ -107,14 +107,14 @@ async fn follow(bans: &Bans, proposer: &Proposer, must_look: &AtomicBool) {
 fn read(
     bans: &Bans,
     proposer: &Proposer,
-    seen: u64,
-    must_look: bool,
+    last_index: u64,
+    must_reload: bool,
 ) -> Result<Option<(u64, LedgerBans)>, ReadError> {
     let now_ms = bans.now_ms();
     cluster::read(&*proposer.cluster, |state| {
         let view = LedgerView::new(state);
         let changed = view.bans_changed_index()?;
-        if changed == seen && !must_look {
+        if changed == last_index && !must_reload {
             return Ok(None);
         }
         Ok(Some((changed, LedgerBans::read(&view, now_ms)?)))
@@ -125,7 +125,7 @@ fn changed_index(proposer: &Proposer) -> Result<u64, ReadError> {
     cluster::read(&*proposer.cluster, |state| LedgerView::new(state).bans_changed_index())
 }
 
-fn tell(error: &ReadError) {
+fn log_read_error(error: &ReadError) {
     tracing::error!(error = error as &dyn std::error::Error, "cannot read bans from the ledger");
 }
 
@@ -140,7 +140,7 @@ impl Bans {
                 continue;
             }
             let is_stored =
-                |banned: &Banned| banned.stored_at.is_some_and(|stored| stored <= index);
+                |banned: &BanInfo| banned.stored_at.is_some_and(|stored| stored <= index);
             if let Some(banned) = reputation.banned().filter(is_stored) {
                 reputation.replace_ban(None);
                 if banned.until_ms > now_ms && !banned.is_broad() {

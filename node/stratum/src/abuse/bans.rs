@@ -25,11 +25,11 @@ use tokio::sync::mpsc;
 
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::blocked_addresses::BlockedAddresses;
-use crate::abuse::reputation::{Banned, Counts, Reputation, Reputations, Scope};
+use crate::abuse::reputation::{BanInfo, Counts, Reputation, Reputations, Scope};
 use crate::client::Client;
 use crate::config::BanConfig;
-use crate::dialect::refusal::{Refusal, RefusalKind};
-use crate::metrics::{Metrics, level};
+use crate::dialect::rejection::{RejectionKind, RequestRejection};
+use crate::metrics::{Metrics, gauge_value};
 use crate::share::proposer::Proposer;
 
 /// Maximum number of bans waiting to be proposed.
@@ -79,25 +79,25 @@ impl Bans {
     }
 
     /// Returns the error response for a worker that is banned locally or in the ledger.
-    pub(crate) fn refusal(
+    pub(crate) fn rejection(
         &self,
         reputation: &Reputation,
-        in_ledger: Option<Banned>,
-    ) -> Option<Refusal> {
+        in_ledger: Option<BanInfo>,
+    ) -> Option<RequestRejection> {
         let now_ms = self.clock.now_ms();
-        let mut here = reputation.banned();
-        if here.take_if(|banned| banned.until_ms <= now_ms).is_some() {
+        let mut local = reputation.banned();
+        if local.take_if(|banned| banned.until_ms <= now_ms).is_some() {
             reputation.replace_ban(None);
         }
-        let banned = in_ledger.or(here)?;
+        let banned = in_ledger.or(local)?;
         let kind = match banned.scope {
             Scope::Network => ADDRESS,
             Scope::Worker | Scope::WorkerAtSource | Scope::Address => WORKER,
         };
-        self.metrics.abuse.banned_refusals.of(kind).inc();
-        let message = self.sentence(reputation, &banned);
-        let refusal = Refusal::unauthorized(message).of_kind(RefusalKind::Banned);
-        Some(refusal.and_close(BANNED))
+        self.metrics.abuse.banned_rejections.of(kind).inc();
+        let message = self.ban_message(reputation, &banned);
+        let rejection = RequestRejection::unauthorized(message).with_kind(RejectionKind::Banned);
+        Some(rejection.and_close(BANNED))
     }
 
     /// Returns the current time of the clock by which bans expire.
@@ -106,47 +106,47 @@ impl Bans {
     }
 
     /// Formats the ban message for the miner.
-    pub(crate) fn sentence(&self, reputation: &Reputation, banned: &Banned) -> String {
+    pub(crate) fn ban_message(&self, reputation: &Reputation, banned: &BanInfo) -> String {
         let left_ms = banned.until_ms.saturating_sub(self.clock.now_ms());
         let worker = &reputation.worker;
         // The public API repeats this message, so it must not contain an IP address.
-        let whom = match banned.scope {
+        let subject = match banned.scope {
             Scope::Worker => format!("worker {worker}"),
             Scope::WorkerAtSource => format!("worker {worker} at this IP address"),
             Scope::Address => "this address".to_owned(),
             Scope::Network => "this IP address".to_owned(),
         };
         format!(
-            "{whom} is banned for another {} s, until {}: {}",
+            "{subject} is banned for another {} s, until {}: {}",
             left_ms.div_ceil(1_000),
-            utc(banned.until_ms),
+            format_utc(banned.until_ms),
             banned.reason,
         )
     }
 
-    pub(crate) fn note_accepted(&self, client: &Client, difficulty: u64) {
+    pub(crate) fn record_accepted(&self, client: &Client, difficulty: u64) {
         if let Some(reputation) = client.reputation.get() {
             reputation.note_accepted(difficulty);
         }
-        self.blocked_addresses.good_arrived(client.visitor.remote.ip(), &client.presence);
+        self.blocked_addresses.mark_good(client.info.remote.ip(), &client.presence);
     }
 
-    pub(crate) fn note_left(&self, client: &Client) {
-        self.blocked_addresses.good_left(client.visitor.remote.ip(), &client.presence);
+    pub(crate) fn record_disconnect(&self, client: &Client) {
+        self.blocked_addresses.mark_disconnected(client.info.remote.ip(), &client.presence);
     }
 
     /// Counts an invalid share. Returns the ban message if this share triggered a ban.
-    pub(crate) fn note_bad(&self, client: &Client, reason: RejectReason) -> Option<String> {
+    pub(crate) fn record_invalid(&self, client: &Client, reason: RejectReason) -> Option<String> {
         let reputation = client.reputation.get()?;
-        if !is_bad(reason) {
+        if !is_miner_fault(reason) {
             return None;
         }
         let counts = reputation.note_bad();
-        if !self.is_too_much(counts) {
+        if !self.exceeds_threshold(counts) {
             return None;
         }
         let now_ms = self.clock.now_ms();
-        let banned = Banned {
+        let banned = BanInfo {
             reason: format!(
                 "{} of its {} shares within {} s were invalid",
                 counts.bad,
@@ -156,7 +156,7 @@ impl Bans {
             .into(),
             since_ms: now_ms,
             until_ms: now_ms.saturating_add(self.config.duration_ms),
-            scope: match self.is_borrowed(reputation, counts) {
+            scope: match self.may_be_impersonated(reputation, counts) {
                 true => Scope::WorkerAtSource,
                 false => Scope::Worker,
             },
@@ -165,14 +165,14 @@ impl Bans {
         if !reputation.ban(banned.clone()) {
             return None;
         }
-        self.worker_banned(client, reputation, &banned);
-        Some(self.sentence(reputation, &banned))
+        self.on_worker_banned(client, reputation, &banned);
+        Some(self.ban_message(reputation, &banned))
     }
 
     /// Returns whether someone else may be using the worker's name: the ledger knows the worker,
     /// and most of its recent work came from a different source than the invalid shares. Without
     /// this check, anyone could get any worker banned.
-    fn is_borrowed(&self, reputation: &Reputation, counts: Counts) -> bool {
+    fn may_be_impersonated(&self, reputation: &Reputation, counts: Counts) -> bool {
         let worker = cluster::read(&*self.cluster, |state| {
             LedgerView::new(state).worker(&reputation.address, &reputation.worker)
         });
@@ -190,14 +190,14 @@ impl Bans {
         }
     }
 
-    fn is_too_much(&self, counts: Counts) -> bool {
+    fn exceeds_threshold(&self, counts: Counts) -> bool {
         let bad_percent = self.config.bad_percent;
         bad_percent > 0
             && counts.all() >= self.config.shares_min
             && counts.bad.saturating_mul(100) >= counts.all().saturating_mul(bad_percent.into())
     }
 
-    fn worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &Banned) {
+    fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
         let (miner, worker) = (&*reputation.address, &*reputation.worker);
         let is_of_source = banned.scope == Scope::WorkerAtSource;
         if !is_of_source {
@@ -206,10 +206,10 @@ impl Bans {
             }
         }
         tracing::warn!(
-            miner, worker, remote = %client.visitor.remote, is_of_source,
+            miner, worker, remote = %client.info.remote, is_of_source,
             reason = &*banned.reason, until_ms = banned.until_ms, "worker banned"
         );
-        self.metrics.abuse.bans_made.of(WORKER).inc();
+        self.metrics.abuse.bans_issued.of(WORKER).inc();
         if !is_of_source && self.queue.try_send(reputation.clone()).is_err() {
             tracing::warn!(
                 miner,
@@ -217,44 +217,44 @@ impl Bans {
                 "too many concurrent bans; this ban applies on this node only"
             );
         }
-        let ip = client.visitor.remote.ip();
-        let is_refused = self.blocked_addresses.worker_banned(ip, miner, worker);
-        self.tell_of_address(is_refused, ip);
+        let ip = client.info.remote.ip();
+        let is_blocked = self.blocked_addresses.worker_banned(ip, miner, worker);
+        self.report_ip_block(is_blocked, ip);
     }
 
     /// Records that an unauthorized connection closed for `reason`, counting it if it sent
     /// malformed data.
-    pub(crate) fn note_garbage(&self, ip: IpAddr, reason: &'static str) {
+    pub(crate) fn record_malformed(&self, ip: IpAddr, reason: &'static str) {
         if matches!(reason, "malformed" | "oversized" | "binary" | "chatty" | "tls") {
-            let is_refused = self.blocked_addresses.garbage(ip);
-            self.tell_of_address(is_refused, ip);
+            let is_blocked = self.blocked_addresses.malformed(ip);
+            self.report_ip_block(is_blocked, ip);
         }
     }
 
-    fn tell_of_address(&self, is_refused: bool, ip: IpAddr) {
-        if is_refused {
-            let reason = self.blocked_addresses.blocked(ip).map(|refused| refused.reason);
+    fn report_ip_block(&self, is_blocked: bool, ip: IpAddr) {
+        if is_blocked {
+            let reason = self.blocked_addresses.blocked(ip).map(|blocked| blocked.reason);
             tracing::warn!(%ip, reason, "IP address temporarily blocked");
-            self.metrics.abuse.bans_made.of(ADDRESS).inc();
+            self.metrics.abuse.bans_issued.of(ADDRESS).inc();
         }
     }
 
     /// Removes expired entries and updates the ban gauges. Call this periodically.
-    pub(crate) fn forget(&self) {
+    pub(crate) fn prune(&self) {
         let now_ms = self.clock.now_ms();
-        self.reputations.forget(now_ms);
-        self.blocked_addresses.forget();
+        self.reputations.prune(now_ms);
+        self.blocked_addresses.prune();
         let banned = self.reputations.all();
         let banned = banned.iter().filter(|one| one.banned().is_some()).count();
-        let present = &self.metrics.abuse.bans;
-        present.with_label_values(&[WORKER]).set(level(banned));
-        let refused = self.blocked_addresses.all_blocked().len();
-        present.with_label_values(&[ADDRESS]).set(level(refused));
+        let gauge = &self.metrics.abuse.bans;
+        gauge.with_label_values(&[WORKER]).set(gauge_value(banned));
+        let blocked = self.blocked_addresses.all_blocked().len();
+        gauge.with_label_values(&[ADDRESS]).set(gauge_value(blocked));
     }
 }
 
 /// Returns whether a rejection is the miner's fault. Other rejections do not count against it.
-fn is_bad(reason: RejectReason) -> bool {
+fn is_miner_fault(reason: RejectReason) -> bool {
     match reason {
         RejectReason::Malformed | RejectReason::Duplicate | RejectReason::LowDifficulty => true,
         RejectReason::RejectUnspecified
@@ -267,7 +267,7 @@ fn is_bad(reason: RejectReason) -> bool {
 }
 
 /// Formats a timestamp as RFC 3339.
-fn utc(time_ms: u64) -> String {
+fn format_utc(time_ms: u64) -> String {
     let seconds = i64::try_from(time_ms / 1_000).ok();
     let moment =
         seconds.and_then(|seconds| time::OffsetDateTime::from_unix_timestamp(seconds).ok());

@@ -15,7 +15,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::abuse::give_back;
+use crate::abuse::decrement;
 use crate::config::BanConfig;
 
 /// Maximum number of tracked addresses. Further ones are ignored until entries expire.
@@ -23,11 +23,11 @@ const ADDRESSES_MAX: usize = 65_536;
 
 /// Maximum number of distinct banned workers tracked per address. An address with that many good
 /// miners always outweighs them.
-const WORKERS_KEPT: usize = 64;
+const TRACKED_WORKERS_MAX: usize = 64;
 
 /// Reasons for a block.
-pub(crate) const OF_WORKERS: &str = "several of its workers were banned";
-pub(crate) const OF_GARBAGE: &str = "too many of its connections sent malformed data";
+pub(crate) const REASON_BANNED_WORKERS: &str = "several of its workers were banned";
+pub(crate) const REASON_MALFORMED: &str = "too many of its connections sent malformed data";
 
 /// The offences of each IP address, and the resulting blocks.
 pub(crate) struct BlockedAddresses {
@@ -39,11 +39,11 @@ pub(crate) struct BlockedAddresses {
 
 struct Record {
     /// Offences are counted for one window, starting at the first.
-    remembered_until: Instant,
+    window_end: Instant,
     /// Hashes of the banned workers' names.
     workers: BTreeSet<u64>,
-    garbage: usize,
-    refused: Option<BlockedAddress>,
+    malformed: usize,
+    blocked: Option<BlockedAddress>,
 }
 
 /// A block of an IP address.
@@ -62,27 +62,27 @@ impl BlockedAddresses {
     pub(crate) fn worker_banned(&self, ip: IpAddr, address: &str, worker: &str) -> bool {
         let limit = self.config.workers_per_ip;
         self.count_offence(source_of(ip), |record| {
-            if record.workers.len() < WORKERS_KEPT.max(limit) {
-                record.workers.insert(hash_of(address, worker));
+            if record.workers.len() < TRACKED_WORKERS_MAX.max(limit) {
+                record.workers.insert(worker_hash(address, worker));
             }
-            (record.workers.len(), limit, OF_WORKERS)
+            (record.workers.len(), limit, REASON_BANNED_WORKERS)
         })
     }
 
     /// Records a connection that sent malformed data before authorization. Returns whether this
     /// caused a block.
-    pub(crate) fn garbage(&self, ip: IpAddr) -> bool {
+    pub(crate) fn malformed(&self, ip: IpAddr) -> bool {
         let limit = self.config.garbage_per_ip;
         self.count_offence(source_of(ip), |record| {
-            record.garbage = record.garbage.saturating_add(1);
-            (record.garbage, limit, OF_GARBAGE)
+            record.malformed = record.malformed.saturating_add(1);
+            (record.malformed, limit, REASON_MALFORMED)
         })
     }
 
     fn count_offence(
         &self,
         ip: IpAddr,
-        note: impl FnOnce(&mut Record) -> (usize, usize, &'static str),
+        update: impl FnOnce(&mut Record) -> (usize, usize, &'static str),
     ) -> bool {
         let good = self.good.lock().get(&ip).copied().unwrap_or_default();
         let now = Instant::now();
@@ -91,36 +91,36 @@ impl BlockedAddresses {
             return false;
         }
         let fresh = || Record {
-            remembered_until: now + Duration::from_millis(self.config.window_ms),
+            window_end: now + Duration::from_millis(self.config.window_ms),
             workers: BTreeSet::new(),
-            garbage: 0,
-            refused: None,
+            malformed: 0,
+            blocked: None,
         };
         let record = table.entry(ip).or_insert_with(fresh);
-        if record.refused.is_none() && now >= record.remembered_until {
+        if record.blocked.is_none() && now >= record.window_end {
             *record = fresh();
         }
-        let (count, limit, reason) = note(record);
-        if limit == 0 || count < limit || count <= good || record.refused.is_some() {
+        let (count, limit, reason) = update(record);
+        if limit == 0 || count < limit || count <= good || record.blocked.is_some() {
             return false;
         }
         let until = now + Duration::from_millis(self.config.ip_duration_ms);
-        record.refused = Some(BlockedAddress { until, reason });
+        record.blocked = Some(BlockedAddress { until, reason });
         true
     }
 
     /// Returns the active block of `ip`, if any.
     pub(crate) fn blocked(&self, ip: IpAddr) -> Option<BlockedAddress> {
-        let refused = self.table.lock().get(&source_of(ip))?.refused?;
-        (Instant::now() < refused.until).then_some(refused)
+        let blocked = self.table.lock().get(&source_of(ip))?.blocked?;
+        (Instant::now() < blocked.until).then_some(blocked)
     }
 
     /// Returns all active blocks.
     pub(crate) fn all_blocked(&self) -> Vec<(IpAddr, BlockedAddress)> {
         let now = Instant::now();
         let table = self.table.lock();
-        let refused = table.iter().filter_map(|(ip, record)| Some((*ip, record.refused?)));
-        refused.filter(|(_, refused)| now < refused.until).collect()
+        let blocked = table.iter().filter_map(|(ip, record)| Some((*ip, record.blocked?)));
+        blocked.filter(|(_, blocked)| now < blocked.until).collect()
     }
 
     /// Unblocks `ip`, and returns whether it was blocked.
@@ -133,7 +133,7 @@ impl BlockedAddresses {
     }
 
     /// Records an accepted share. Each connection is counted only once.
-    pub(crate) fn good_arrived(&self, ip: IpAddr, presence: &Presence) {
+    pub(crate) fn mark_good(&self, ip: IpAddr, presence: &Presence) {
         if presence.get() != Presence::NEW {
             return;
         }
@@ -145,20 +145,20 @@ impl BlockedAddresses {
     }
 
     /// Records a disconnect. Shares that are accepted afterwards do not count the connection again.
-    pub(crate) fn good_left(&self, ip: IpAddr, presence: &Presence) {
+    pub(crate) fn mark_disconnected(&self, ip: IpAddr, presence: &Presence) {
         let mut good = self.good.lock();
         if presence.get() == Presence::GOOD {
-            give_back(&mut good, &source_of(ip));
+            decrement(&mut good, &source_of(ip));
         }
         presence.set(Presence::LEFT);
     }
 
     /// Removes expired records. Call this periodically.
-    pub(crate) fn forget(&self) {
+    pub(crate) fn prune(&self) {
         let now = Instant::now();
-        self.table.lock().retain(|_, record| match &record.refused {
-            Some(refused) => now < refused.until,
-            None => now < record.remembered_until,
+        self.table.lock().retain(|_, record| match &record.blocked {
+            Some(blocked) => now < blocked.until,
+            None => now < record.window_end,
         });
     }
 }
@@ -182,7 +182,7 @@ impl Presence {
     }
 }
 
-fn hash_of(address: &str, worker: &str) -> u64 {
+fn worker_hash(address: &str, worker: &str) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(address.as_bytes());
     hasher.update(&[0]);
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_address_is_refused_after_several_workers_and_for_a_limited_time() {
+    async fn ip_is_blocked_temporarily_after_several_worker_bans() {
         let addresses = addresses();
         let farm = ip("203.0.113.7");
         assert!(!addresses.worker_banned(farm, "xet:a", "1"));
@@ -233,61 +233,61 @@ mod tests {
         }
         assert_eq!(addresses.blocked(farm), None);
         assert!(addresses.worker_banned(farm, "xet:b", "2"));
-        assert_eq!(addresses.blocked(farm).unwrap().reason, OF_WORKERS);
+        assert_eq!(addresses.blocked(farm).unwrap().reason, REASON_BANNED_WORKERS);
         assert!(!addresses.worker_banned(farm, "xet:c", "2"), "it is refused");
         assert_eq!(addresses.blocked(ip("203.0.113.8")), None);
         assert_eq!(addresses.all_blocked().len(), 1);
 
         tokio::time::advance(Duration::from_millis(BAN_MS)).await;
         assert_eq!(addresses.blocked(farm), None);
-        addresses.forget();
+        addresses.prune();
         assert!(addresses.table.lock().is_empty());
         assert!(!addresses.worker_banned(farm, "xet:a", "1"), "it begins anew");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_farm_is_not_refused_for_a_few_of_its_machines() {
+    async fn ip_is_not_blocked_while_good_miners_outweigh_bans() {
         let addresses = addresses();
         let farm = ip("203.0.113.7");
         let good: [Presence; 4] = Default::default();
         for presence in &good {
-            addresses.good_arrived(farm, presence);
-            addresses.good_arrived(farm, presence);
+            addresses.mark_good(farm, presence);
+            addresses.mark_good(farm, presence);
         }
         for worker in ["1", "2", "3", "4"] {
             assert!(!addresses.worker_banned(farm, "xet:a", worker), "{worker}");
         }
         for presence in &good {
-            addresses.good_left(farm, presence);
-            addresses.good_arrived(farm, presence);
+            addresses.mark_disconnected(farm, presence);
+            addresses.mark_good(farm, presence);
         }
         assert!(addresses.good.lock().is_empty());
         assert!(addresses.worker_banned(farm, "xet:a", "5"));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn garbage_is_borne_for_a_while_and_lifting_forgets_it() {
+    async fn malformed_count_resets_after_window_or_lift() {
         let addresses = addresses();
         let host = ip("2001:db8:0:1::1");
         for _ in 0..3 {
-            assert!(!addresses.garbage(host));
+            assert!(!addresses.malformed(host));
         }
         tokio::time::advance(Duration::from_millis(WINDOW_MS)).await;
         for _ in 0..3 {
-            assert!(!addresses.garbage(host), "the first three are forgotten");
+            assert!(!addresses.malformed(host), "the first three are forgotten");
         }
-        assert!(addresses.garbage(ip("2001:db8:0:1:ffff::9")), "the same /64");
+        assert!(addresses.malformed(ip("2001:db8:0:1:ffff::9")), "the same /64");
         assert!(addresses.blocked(host).is_some());
         assert_eq!(addresses.blocked(ip("2001:db8:0:2::1")), None);
         assert!(addresses.lift(host) && !addresses.lift(host));
-        assert!(!addresses.garbage(host));
+        assert!(!addresses.malformed(host));
     }
 
     #[test]
     fn memory_is_bounded() {
         let addresses = addresses();
         for number in 0..ADDRESSES_MAX as u32 + 10 {
-            addresses.garbage(IpAddr::V4(number.into()));
+            addresses.malformed(IpAddr::V4(number.into()));
         }
         assert_eq!(addresses.table.lock().len(), ADDRESSES_MAX);
     }

@@ -17,8 +17,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
+use crate::abuse::decrement;
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
-use crate::abuse::give_back;
 use crate::config::StratumConfig;
 use crate::metrics::ByLabel;
 
@@ -32,10 +32,10 @@ const NETWORK_RATE_FACTOR: u32 = 4;
 const REQUESTS_PER_CONNECTION: u32 = 4;
 
 /// One in this many permits is reserved for connections that have not authorized yet.
-const HALL_PART: usize = 100;
+const UNAUTHORIZED_RESERVE_DIVISOR: usize = 100;
 /// Maximum number of evicted connections that are still closing. Each holds a socket without a
 /// permit.
-const LEAVING_MAX: usize = 1_024;
+const CLOSING_MAX: usize = 1_024;
 
 /// Disconnect reason for a connection that is evicted or rejected to free capacity.
 pub(crate) const SHED: &str = "shed";
@@ -50,11 +50,11 @@ pub(crate) const DRAINED: &str = "this node is being drained, use another node";
 
 /// Tracks open connections and the rate of new ones.
 pub(crate) struct ConnectionLimits {
-    in_all: usize,
+    total_max: usize,
     /// Above this many authorized connections, only known workers are admitted.
-    for_all: usize,
+    unreserved_max: usize,
     /// Number of permits reserved for connections that have not authorized yet.
-    hall: usize,
+    unauthorized_reserve: usize,
     per_ip: usize,
     per_network: usize,
     rate_of_ip: DefaultKeyedRateLimiter<IpAddr>,
@@ -66,11 +66,11 @@ pub(crate) struct ConnectionLimits {
     is_drained: AtomicBool,
     /// Evicted connections, by rank.
     shed: ByLabel,
-    open: Mutex<Open>,
+    open: Mutex<OpenConnections>,
 }
 
 #[derive(Default)]
-struct Open {
+struct OpenConnections {
     next: u64,
     connections: ConnectionsByRank,
     by_ip: HashMap<IpAddr, usize>,
@@ -79,7 +79,7 @@ struct Open {
 
 /// The reason why a connection is rejected; also used as a metric label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub(crate) enum ConnectionRejection {
     NodeFull,
     /// The node is being drained.
     Drained,
@@ -93,7 +93,7 @@ pub(crate) enum Refused {
     },
 }
 
-impl Refused {
+impl ConnectionRejection {
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::NodeFull => "too_many",
@@ -125,7 +125,7 @@ impl Refused {
 }
 
 /// The permit of one open connection, released on drop.
-pub struct Place {
+pub struct ConnectionPermit {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
     /// `None` until the proxy has reported the client's address.
@@ -143,9 +143,9 @@ impl ConnectionLimits {
         let rate = config.connects_per_minute_per_ip_max;
         let network_rate = rate.saturating_mul(NETWORK_RATE_FACTOR);
         Arc::new(Self {
-            in_all: config.connections_max,
-            for_all: config.connections_for_all(),
-            hall: (config.connections_max / HALL_PART).max(1),
+            total_max: config.connections_max,
+            unreserved_max: config.unreserved_connections(),
+            unauthorized_reserve: (config.connections_max / UNAUTHORIZED_RESERVE_DIVISOR).max(1),
             per_ip,
             per_network,
             rate_of_ip: limiter(rate, per_ip, 1),
@@ -155,7 +155,7 @@ impl ConnectionLimits {
             blocked_addresses,
             is_drained: AtomicBool::new(false),
             shed,
-            open: Mutex::new(Open::default()),
+            open: Mutex::new(OpenConnections::default()),
         })
     }
 
@@ -164,8 +164,8 @@ impl ConnectionLimits {
     /// # Errors
     ///
     /// Fails if the node is full and no connection can be evicted.
-    pub(crate) fn admit(self: &Arc<Self>) -> Result<Place, Refused> {
-        self.take_place(&mut self.open.lock())
+    pub(crate) fn admit(self: &Arc<Self>) -> Result<ConnectionPermit, ConnectionRejection> {
+        self.acquire_permit(&mut self.open.lock())
     }
 
     /// Admits a connection from a known address.
@@ -174,55 +174,67 @@ impl ConnectionLimits {
     ///
     /// Fails if the node is full and no connection can be evicted, if the address or its network
     /// exceeds a connection or rate limit, or if the address is banned.
-    pub(crate) fn admit_from(self: &Arc<Self>, ip: IpAddr) -> Result<Place, Refused> {
+    pub(crate) fn admit_from(
+        self: &Arc<Self>,
+        ip: IpAddr,
+    ) -> Result<ConnectionPermit, ConnectionRejection> {
         // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
         let ip = ip.to_canonical();
         let mut open = self.open.lock();
         // Check first, so that a rejected connection causes no eviction.
         self.check(&open, ip)?;
-        let mut place = self.take_place(&mut open)?;
+        let mut permit = self.acquire_permit(&mut open)?;
         open.count(ip);
-        place.ip = Some(ip);
-        Ok(place)
+        permit.ip = Some(ip);
+        Ok(permit)
     }
 
-    fn take_place(self: &Arc<Self>, open: &mut Open) -> Result<Place, Refused> {
-        if open.connections.taken() >= self.in_all {
-            if open.connections.leaving() >= LEAVING_MAX {
-                return Err(Refused::NodeFull);
+    fn acquire_permit(
+        self: &Arc<Self>,
+        open: &mut OpenConnections,
+    ) -> Result<ConnectionPermit, ConnectionRejection> {
+        if open.connections.taken() >= self.total_max {
+            if open.connections.closing() >= CLOSING_MAX {
+                return Err(ConnectionRejection::NodeFull);
             }
-            let (rank, ticket) = open.connections.evict(self.hall).ok_or(Refused::NodeFull)?;
+            let (rank, ticket) = open
+                .connections
+                .evict(self.unauthorized_reserve)
+                .ok_or(ConnectionRejection::NodeFull)?;
             self.shed.of(rank.label()).inc();
-            let message = rank.farewell().to_owned();
-            ticket.dismissal.dismiss(SHED, message);
+            let message = rank.eviction_message().to_owned();
+            ticket.disconnect.trigger(SHED, message);
         }
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
-        open.connections.enter(ticket.clone());
-        Ok(Place { limits: self.clone(), ticket, ip: None })
+        open.connections.insert(ticket.clone());
+        Ok(ConnectionPermit { limits: self.clone(), ticket, ip: None })
     }
 
     /// Checks whether a new connection from `ip` is allowed.
-    fn check(&self, open: &Open, ip: IpAddr) -> Result<(), Refused> {
+    fn check(&self, open: &OpenConnections, ip: IpAddr) -> Result<(), ConnectionRejection> {
         let network = network_of(ip);
         if self.is_drained.load(Ordering::Relaxed) {
-            return Err(Refused::Drained);
+            return Err(ConnectionRejection::Drained);
         }
         if let Some(BlockedAddress { until, reason }) = self.blocked_addresses.blocked(ip) {
             let left = until.saturating_duration_since(Instant::now());
-            return Err(Refused::Banned { reason, left_s: left.as_secs().saturating_add(1) });
+            return Err(ConnectionRejection::Banned {
+                reason,
+                left_s: left.as_secs().saturating_add(1),
+            });
         }
-        let of_ip = open.by_ip.get(&ip).copied().unwrap_or_default();
-        let of_network = open.by_network.get(&network).copied().unwrap_or_default();
-        if of_ip >= self.per_ip {
-            return Err(Refused::AddressFull);
+        let ip_count = open.by_ip.get(&ip).copied().unwrap_or_default();
+        let network_count = open.by_network.get(&network).copied().unwrap_or_default();
+        if ip_count >= self.per_ip {
+            return Err(ConnectionRejection::AddressFull);
         }
-        if of_network >= self.per_network {
-            return Err(Refused::NetworkFull);
+        if network_count >= self.per_network {
+            return Err(ConnectionRejection::NetworkFull);
         }
-        let is_slow = self.rate_of_ip.check_key(&ip).is_ok()
+        let is_within_rate = self.rate_of_ip.check_key(&ip).is_ok()
             && self.rate_of_network.check_key(&network).is_ok();
-        is_slow.then_some(()).ok_or(Refused::TooFast)
+        is_within_rate.then_some(()).ok_or(ConnectionRejection::TooFast)
     }
 
     /// Sets whether all new connections are rejected.
@@ -237,9 +249,9 @@ impl ConnectionLimits {
 
     /// See [`Ticket::try_authorize`]. An evicted connection is unaffected, because it is about to
     /// close.
-    pub(crate) fn settle(&self, number: u64, is_known: bool) -> bool {
+    pub(crate) fn try_authorize(&self, number: u64, is_known: bool) -> bool {
         let connections = &mut self.open.lock().connections;
-        let may_stay = is_known || connections.authorized() < self.for_all;
+        let may_stay = is_known || connections.authorized() < self.unreserved_max;
         if may_stay {
             let rank = if is_known { Rank::Known } else { Rank::New };
             connections.raise(number, rank);
@@ -253,14 +265,14 @@ impl ConnectionLimits {
 
     /// Counts an unauthorized request from `ip` and returns whether it is allowed. Many short
     /// connections would bypass the per-connection limit alone.
-    pub(crate) fn may_ask(&self, ip: IpAddr) -> bool {
+    pub(crate) fn allows_request(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.requests_of_ip.check_key(&ip).is_ok()
             && self.requests_of_network.check_key(&network_of(ip)).is_ok()
     }
 
     /// Removes the state of addresses that have been idle for a long time. Call it periodically.
-    pub(crate) fn forget_idle(&self) {
+    pub(crate) fn prune_idle(&self) {
         self.rate_of_ip.retain_recent();
         self.rate_of_network.retain_recent();
         self.requests_of_ip.retain_recent();
@@ -268,14 +280,14 @@ impl ConnectionLimits {
     }
 }
 
-impl Place {
+impl ConnectionPermit {
     /// Assigns the permit to `ip`. Only the first call has an effect.
     ///
     /// # Errors
     ///
     /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
     /// banned.
-    pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), Refused> {
+    pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
         if self.ip.is_some() {
             return Ok(());
         }
@@ -292,20 +304,20 @@ impl Place {
     }
 }
 
-impl Open {
+impl OpenConnections {
     fn count(&mut self, ip: IpAddr) {
         *self.by_ip.entry(ip).or_default() += 1;
         *self.by_network.entry(network_of(ip)).or_default() += 1;
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut open = self.limits.open.lock();
-        open.connections.leave(self.ticket.number);
+        open.connections.remove(self.ticket.number);
         if let Some(ip) = self.ip {
-            give_back(&mut open.by_ip, &ip);
-            give_back(&mut open.by_network, &network_of(ip));
+            decrement(&mut open.by_ip, &ip);
+            decrement(&mut open.by_network, &network_of(ip));
         }
     }
 }
@@ -321,14 +333,14 @@ fn network_of(ip: IpAddr) -> IpNet {
 
 /// Creates a limiter that allows a burst of `open_max` and then `per_minute`, both scaled by
 /// `multiplier`.
-fn limiter<K>(per_minute: u32, open_max: usize, each: u32) -> DefaultKeyedRateLimiter<K>
+fn limiter<K>(per_minute: u32, open_max: usize, multiplier: u32) -> DefaultKeyedRateLimiter<K>
 where
     K: Hash + Eq + Clone,
 {
     let burst = u32::try_from(open_max).unwrap_or(u32::MAX).max(per_minute);
-    let counted =
-        |count: u32| NonZeroU32::new(count.saturating_mul(each)).unwrap_or(NonZeroU32::MIN);
-    RateLimiter::keyed(Quota::per_minute(counted(per_minute)).allow_burst(counted(burst)))
+    let scaled =
+        |count: u32| NonZeroU32::new(count.saturating_mul(multiplier)).unwrap_or(NonZeroU32::MIN);
+    RateLimiter::keyed(Quota::per_minute(scaled(per_minute)).allow_burst(scaled(burst)))
 }
 
 #[cfg(test)]

@@ -13,13 +13,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::abuse::connection_limits::ConnectionLimits;
-use crate::server::dismissal::Dismissal;
+use crate::server::disconnect::DisconnectSignal;
 
 /// A connection's priority when the node is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     /// Not logged in yet.
-    Stranger,
+    Unauthorized,
     /// Logged in as a worker that has no work in the ledger.
     New,
     /// Logged in as a worker that the ledger knows.
@@ -34,7 +34,7 @@ impl Rank {
     /// Returns the metric label.
     pub(crate) fn label(self) -> &'static str {
         match self {
-            Self::Stranger => "unauthorized",
+            Self::Unauthorized => "unauthorized",
             Self::New => "new",
             Self::Known => "known",
             Self::Working => "working",
@@ -42,9 +42,11 @@ impl Rank {
     }
 
     /// Returns the error message for an evicted connection of this rank.
-    pub(crate) fn farewell(self) -> &'static str {
+    pub(crate) fn eviction_message(self) -> &'static str {
         match self {
-            Self::Stranger => "the node is full and is closing its oldest unauthorized connection",
+            Self::Unauthorized => {
+                "the node is full and is closing its oldest unauthorized connection"
+            }
             Self::New => {
                 "the node is full and reserves its connections for known workers, use another node"
             }
@@ -60,18 +62,18 @@ pub(crate) struct Ticket {
     pub(crate) number: u64,
     limits: Arc<ConnectionLimits>,
     /// Signals the connection to close.
-    pub(crate) dismissal: Dismissal,
+    pub(crate) disconnect: DisconnectSignal,
 }
 
 impl Ticket {
     pub(crate) fn new(number: u64, limits: Arc<ConnectionLimits>) -> Arc<Self> {
-        Arc::new(Self { number, limits, dismissal: Dismissal::default() })
+        Arc::new(Self { number, limits, disconnect: DisconnectSignal::default() })
     }
 
     /// Marks the connection as authorized. Returns `false` if the worker is new and the remaining
     /// permits are reserved for known workers.
-    pub(crate) fn settle(&self, is_known: bool) -> bool {
-        self.limits.settle(self.number, is_known)
+    pub(crate) fn try_authorize(&self, is_known: bool) -> bool {
+        self.limits.try_authorize(self.number, is_known)
     }
 
     /// Records that the connection has an accepted share.
@@ -85,7 +87,7 @@ impl Ticket {
 pub(crate) struct ConnectionsByRank {
     by_rank: [BTreeMap<u64, Arc<Ticket>>; RANKS],
     /// Number of evicted connections that have not closed yet.
-    leaving: usize,
+    closing: usize,
 }
 
 impl ConnectionsByRank {
@@ -94,13 +96,13 @@ impl ConnectionsByRank {
         self.by_rank.iter().map(BTreeMap::len).sum()
     }
 
-    pub(crate) fn leaving(&self) -> usize {
-        self.leaving
+    pub(crate) fn closing(&self) -> usize {
+        self.closing
     }
 
     /// Returns the number of permits held by authorized connections.
     pub(crate) fn authorized(&self) -> usize {
-        self.taken() - self.count(Rank::Stranger)
+        self.taken() - self.count(Rank::Unauthorized)
     }
 
     pub(crate) fn count(&self, rank: Rank) -> usize {
@@ -108,15 +110,15 @@ impl ConnectionsByRank {
     }
 
     /// Adds a new connection at the lowest rank.
-    pub(crate) fn enter(&mut self, ticket: Arc<Ticket>) {
-        self.by_rank[Rank::Stranger as usize].insert(ticket.number, ticket);
+    pub(crate) fn insert(&mut self, ticket: Arc<Ticket>) {
+        self.by_rank[Rank::Unauthorized as usize].insert(ticket.number, ticket);
     }
 
     /// Removes a closed connection.
-    pub(crate) fn leave(&mut self, number: u64) {
-        let had_place = self.by_rank.iter_mut().any(|rank| rank.remove(&number).is_some());
-        if !had_place {
-            self.leaving = self.leaving.saturating_sub(1);
+    pub(crate) fn remove(&mut self, number: u64) {
+        let had_permit = self.by_rank.iter_mut().any(|rank| rank.remove(&number).is_some());
+        if !had_permit {
+            self.closing = self.closing.saturating_sub(1);
         }
     }
 
@@ -124,24 +126,24 @@ impl ConnectionsByRank {
     pub(crate) fn raise(&mut self, number: u64, rank: Rank) {
         let (lower, higher) = self.by_rank.split_at_mut(rank as usize);
         let found = lower.iter_mut().find_map(|rank| rank.remove(&number));
-        if let (Some(ticket), Some(place)) = (found, higher.first_mut()) {
-            place.insert(number, ticket);
+        if let (Some(ticket), Some(target)) = (found, higher.first_mut()) {
+            target.insert(number, ticket);
         }
     }
 
     /// Evicts the oldest connection of the lowest rank, if any can be evicted. Unauthorized
     /// connections are evicted last while there are fewer than `unauthorized_reserve` of them.
-    pub(crate) fn evict(&mut self, hall: usize) -> Option<(Rank, Arc<Ticket>)> {
-        let is_crowded = self.count(Rank::Stranger) >= hall;
+    pub(crate) fn evict(&mut self, unauthorized_reserve: usize) -> Option<(Rank, Arc<Ticket>)> {
+        let is_crowded = self.count(Rank::Unauthorized) >= unauthorized_reserve;
         let ranks = match is_crowded {
-            true => [Rank::Stranger, Rank::New, Rank::Known],
-            false => [Rank::New, Rank::Known, Rank::Stranger],
+            true => [Rank::Unauthorized, Rank::New, Rank::Known],
+            false => [Rank::New, Rank::Known, Rank::Unauthorized],
         };
         let evicted = ranks.into_iter().find_map(|rank| {
             let (_, ticket) = self.by_rank[rank as usize].pop_first()?;
             Some((rank, ticket))
         });
-        self.leaving += usize::from(evicted.is_some());
+        self.closing += usize::from(evicted.is_some());
         evicted
     }
 }

@@ -9,14 +9,14 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::bans::{BANS_MAX, BanTarget, IpNetwork};
 use raftpool_ledger::view::{Ban, BroadBan, LedgerView};
 
-use super::reputation::{Banned, Reputation, Scope};
+use super::reputation::{BanInfo, Reputation, Scope};
 
 /// Returns the ban that applies to one miner.
-pub(crate) fn look_up(
+pub(crate) fn find(
     view: &LedgerView<'_>,
     reputation: &Reputation,
     now_ms: u64,
-) -> Result<Option<Banned>, StateError> {
+) -> Result<Option<BanInfo>, StateError> {
     let address = BanTarget::Address(reputation.address.to_string());
     let own = view.worker_ban(&reputation.address, &reputation.worker, now_ms)?;
     let broad = [view.broad_ban(&address, now_ms)?, view.network_ban(reputation.source, now_ms)?];
@@ -41,7 +41,7 @@ impl LedgerBans {
         })
     }
 
-    pub(super) fn of(&self, address: &str, worker: &str, source: IpAddr) -> Option<Banned> {
+    pub(super) fn of(&self, address: &str, worker: &str, source: IpAddr) -> Option<BanInfo> {
         let own = self.workers.get(&(address.to_owned(), worker.to_owned()));
         if self.broad.is_empty() {
             return longest(own, std::iter::empty());
@@ -52,8 +52,8 @@ impl LedgerBans {
     }
 }
 
-fn longest<'a>(own: Option<&Ban>, broad: impl Iterator<Item = &'a BroadBan>) -> Option<Banned> {
-    let stored = |scope, reason: &str, since_ms, until_ms| Banned {
+fn longest<'a>(own: Option<&Ban>, broad: impl Iterator<Item = &'a BroadBan>) -> Option<BanInfo> {
+    let stored = |scope, reason: &str, since_ms, until_ms| BanInfo {
         reason: reason.into(),
         since_ms,
         until_ms,

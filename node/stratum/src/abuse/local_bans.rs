@@ -6,12 +6,12 @@ use std::net::IpAddr;
 use tokio::time::Instant;
 
 use super::bans::{ADDRESS, Bans, WORKER};
-use super::reputation::{Banned, Scope};
+use super::reputation::{BanInfo, Scope};
 
 /// A ban that applies only on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalBan {
-    pub who: LocalBanOf,
+    pub who: LocalBanTarget,
     pub reason: String,
     /// Expiry time, in milliseconds since the Unix epoch.
     pub until_ms: u64,
@@ -19,7 +19,7 @@ pub struct LocalBan {
 
 /// The target of a local ban.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum LocalBanOf {
+pub enum LocalBanTarget {
     /// A worker whose ban is not in the ledger (yet), for lack of a quorum or of space.
     Worker {
         /// The miner's address.
@@ -37,16 +37,16 @@ impl Bans {
         let mut seen = HashSet::new();
         let workers = self.reputations.all().into_iter().filter_map(|reputation| {
             let mut banned = reputation.banned()?;
-            let is_ours = banned.stored_at.is_none() && banned.until_ms > now_ms;
+            let is_local = banned.stored_at.is_none() && banned.until_ms > now_ms;
             let key = (reputation.address.clone(), reputation.worker.clone());
             if banned.scope == Scope::WorkerAtSource {
                 let source = reputation.source;
                 banned.reason = format!("connections from {source}: {}", banned.reason).into();
-            } else if is_ours && !seen.insert(key) {
+            } else if is_local && !seen.insert(key) {
                 return None;
             }
-            is_ours.then(|| LocalBan {
-                who: LocalBanOf::Worker {
+            is_local.then(|| LocalBan {
+                who: LocalBanTarget::Worker {
                     address: reputation.address.to_string(),
                     worker: reputation.worker.to_string(),
                 },
@@ -54,11 +54,11 @@ impl Bans {
                 until_ms: banned.until_ms,
             })
         });
-        let addresses = self.blocked_addresses.all_blocked().into_iter().map(|(ip, refused)| {
-            let left = refused.until.saturating_duration_since(now).as_millis();
+        let addresses = self.blocked_addresses.all_blocked().into_iter().map(|(ip, blocked)| {
+            let left = blocked.until.saturating_duration_since(now).as_millis();
             LocalBan {
-                who: LocalBanOf::Ip(ip),
-                reason: refused.reason.to_owned(),
+                who: LocalBanTarget::Ip(ip),
+                reason: blocked.reason.to_owned(),
                 until_ms: now_ms.saturating_add(u64::try_from(left).unwrap_or(u64::MAX)),
             }
         });
@@ -66,18 +66,18 @@ impl Bans {
     }
 
     /// Lifts a local ban and returns whether it existed.
-    pub(crate) fn lift(&self, who: &LocalBanOf) -> bool {
+    pub(crate) fn lift(&self, who: &LocalBanTarget) -> bool {
         let (is_lifted, kind) = match who {
-            LocalBanOf::Worker { address, worker } => {
+            LocalBanTarget::Worker { address, worker } => {
                 let mut reputations = self.reputations.of_worker(address, worker);
-                let is_ours = |banned: Banned| banned.stored_at.is_none();
-                reputations.retain(|one| one.banned().is_some_and(is_ours));
+                let is_local = |banned: BanInfo| banned.stored_at.is_none();
+                reputations.retain(|one| one.banned().is_some_and(is_local));
                 for reputation in &reputations {
                     reputation.replace_ban(None);
                 }
                 (!reputations.is_empty(), WORKER)
             }
-            LocalBanOf::Ip(ip) => (self.blocked_addresses.lift(*ip), ADDRESS),
+            LocalBanTarget::Ip(ip) => (self.blocked_addresses.lift(*ip), ADDRESS),
         };
         if is_lifted {
             tracing::info!(?who, "local ban lifted");

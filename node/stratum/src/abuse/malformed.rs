@@ -8,23 +8,23 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Time after which the count decreases by one.
-const FORGIVEN_AFTER: Duration = Duration::from_secs(60);
+const DECAY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A decaying count of one connection's malformed lines.
 #[derive(Debug, Default)]
 pub struct MalformedLines {
     /// When the count reaches zero; `None` before the first malformed line.
-    forgiven_at: Option<Instant>,
+    decayed_at: Option<Instant>,
 }
 
 impl MalformedLines {
     /// Counts a malformed line and returns whether the count has reached `max`.
     pub fn note(&mut self, max: u32) -> bool {
         let now = Instant::now();
-        let since = self.forgiven_at.map_or(now, |at| at.max(now));
-        let forgiven_at = since + FORGIVEN_AFTER;
-        self.forgiven_at = Some(forgiven_at);
-        forgiven_at > now + FORGIVEN_AFTER * max.saturating_sub(1)
+        let since = self.decayed_at.map_or(now, |at| at.max(now));
+        let decayed_at = since + DECAY_INTERVAL;
+        self.decayed_at = Some(decayed_at);
+        decayed_at > now + DECAY_INTERVAL * max.saturating_sub(1)
     }
 }
 
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn many_at_once_are_too_many_and_rare_ones_are_forgiven() {
+    async fn burst_reaches_the_limit_but_occasional_lines_do_not() {
         let mut malformed = MalformedLines::default();
         let noted: Vec<_> = (0..8).map(|_| malformed.note(8)).collect();
         assert_eq!(noted, [[false; 7].as_slice(), &[true]].concat());
@@ -41,12 +41,12 @@ mod tests {
         let mut malformed = MalformedLines::default();
         for number in 0..100 {
             assert!(!malformed.note(8), "{number}");
-            tokio::time::advance(FORGIVEN_AFTER).await;
+            tokio::time::advance(DECAY_INTERVAL).await;
         }
         for _ in 0..7 {
             assert!(!malformed.note(8));
         }
-        tokio::time::advance(FORGIVEN_AFTER / 2).await;
+        tokio::time::advance(DECAY_INTERVAL / 2).await;
         assert!(malformed.note(8), "half of one is not forgiven yet");
         assert!(MalformedLines::default().note(1) && MalformedLines::default().note(0));
     }

@@ -2,7 +2,7 @@
 //!
 //! Only rejections that are the miner's fault count. Stale shares, overload, a missing quorum and
 //! unknown jobs of other nodes do not, so a failover never counts against a miner (guarantee P7,
-//! tested by `what_a_failover_brings_along_counts_against_nobody`).
+//! tested by `failover_rejections_do_not_count_towards_ban`).
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -47,10 +47,10 @@ impl Window {
     fn slide_to(&mut self, slot: u64) -> &mut Counts {
         let passed = slot.saturating_sub(self.newest);
         for step in 1..=passed.min(SLOTS as u64) {
-            self.slots[place(self.newest.saturating_add(step))] = Counts::default();
+            self.slots[slot_index(self.newest.saturating_add(step))] = Counts::default();
         }
         self.newest += passed;
-        &mut self.slots[place(self.newest)]
+        &mut self.slots[slot_index(self.newest)]
     }
 
     fn sum(&self) -> Counts {
@@ -63,7 +63,7 @@ impl Window {
     }
 }
 
-fn place(slot: u64) -> usize {
+fn slot_index(slot: u64) -> usize {
     // The remainder is below `SLOTS`.
     (slot % SLOTS as u64) as usize
 }
@@ -83,7 +83,7 @@ pub(crate) enum Scope {
 
 /// A worker's ban, as known to this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Banned {
+pub(crate) struct BanInfo {
     pub(crate) reason: Arc<str>,
     pub(crate) since_ms: u64,
     pub(crate) until_ms: u64,
@@ -93,7 +93,7 @@ pub(crate) struct Banned {
     pub(crate) stored_at: Option<u64>,
 }
 
-impl Banned {
+impl BanInfo {
     /// Returns whether the ban covers an address or a network. Such bans come only from the ledger.
     pub(crate) fn is_broad(&self) -> bool {
         matches!(self.scope, Scope::Address | Scope::Network)
@@ -109,7 +109,7 @@ pub(crate) struct Reputation {
     /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     window: Mutex<Window>,
-    ban: watch::Sender<Option<Banned>>,
+    ban: watch::Sender<Option<BanInfo>>,
     clock: SlotClock,
 }
 
@@ -155,22 +155,22 @@ impl Reputation {
     }
 
     /// Returns the current ban, which may have expired without being pruned yet.
-    pub(crate) fn banned(&self) -> Option<Banned> {
+    pub(crate) fn banned(&self) -> Option<BanInfo> {
         self.ban.borrow().clone()
     }
 
     /// Subscribes to changes of the ban.
-    pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Banned>> {
+    pub(crate) fn subscribe(&self) -> watch::Receiver<Option<BanInfo>> {
         self.ban.subscribe()
     }
 
     /// Bans the worker and notifies its connections; returns `false` if it was already banned. A
     /// new ban resets the counts, so that the same shares are not punished twice.
-    pub(crate) fn ban(&self, banned: Banned) -> bool {
-        let is_new = self.ban.send_if_modified(|present| {
-            let is_new = present.is_none();
+    pub(crate) fn ban(&self, banned: BanInfo) -> bool {
+        let is_new = self.ban.send_if_modified(|current| {
+            let is_new = current.is_none();
             if is_new {
-                *present = Some(banned);
+                *current = Some(banned);
             }
             is_new
         });
@@ -181,21 +181,21 @@ impl Reputation {
     }
 
     /// Replaces the ban with the state from the ledger.
-    pub(crate) fn replace_ban(&self, banned: Option<Banned>) {
+    pub(crate) fn replace_ban(&self, banned: Option<BanInfo>) {
         if banned.is_some() {
             *self.window.lock() = Window::default();
         }
-        self.ban.send_if_modified(|present| {
-            let is_other = *present != banned;
-            *present = banned;
-            is_other
+        self.ban.send_if_modified(|current| {
+            let is_changed = *current != banned;
+            *current = banned;
+            is_changed
         });
     }
 
     /// Records the log index at which the ban was replicated.
     pub(crate) fn note_stored(&self, index: u64) {
-        self.ban.send_if_modified(|present| {
-            if let Some(banned) = present {
+        self.ban.send_if_modified(|current| {
+            if let Some(banned) = current {
                 banned.stored_at = Some(index);
             }
             false
@@ -203,7 +203,7 @@ impl Reputation {
     }
 
     /// Returns whether the reputation must be kept after its last connection has closed.
-    fn is_memorable(&self) -> bool {
+    fn is_worth_keeping(&self) -> bool {
         // A broad ban covers any number of names, which would fill the table. Logins find it in the
         // ledger.
         self.banned().is_some_and(|banned| !banned.is_broad()) || self.counts().bad > 0
@@ -212,12 +212,12 @@ impl Reputation {
 
 /// The reputations of all workers that this node has seen recently.
 pub(crate) struct Reputations {
-    known: Mutex<Known>,
+    known: Mutex<Table>,
     clock: SlotClock,
 }
 
 #[derive(Default)]
-struct Known {
+struct Table {
     by_worker: HashMap<Key, Vec<Arc<Reputation>>>,
     count: usize,
 }
@@ -242,8 +242,8 @@ impl Reputations {
         if let Some(reputation) = of_worker.iter().find(|one| one.source == source) {
             return reputation.clone();
         }
-        let is_whole = |banned: &Banned| banned.scope == Scope::Worker;
-        let ban = of_worker.iter().find_map(|one| one.banned().filter(is_whole));
+        let is_worker_wide = |banned: &BanInfo| banned.scope == Scope::Worker;
+        let ban = of_worker.iter().find_map(|one| one.banned().filter(is_worker_wide));
         let reputation = Arc::new(Reputation {
             address: key.0.clone(),
             worker: key.1.clone(),
@@ -273,16 +273,16 @@ impl Reputations {
     }
 
     /// Removes expired bans, and disconnected workers without bad shares.
-    pub(crate) fn forget(&self, now_ms: u64) {
+    pub(crate) fn prune(&self, now_ms: u64) {
         let mut known = self.known.lock();
         let mut count = 0;
         known.by_worker.retain(|_, of_worker| {
             of_worker.retain(|reputation| {
-                let is_over = |banned: &Banned| banned.until_ms <= now_ms;
-                if reputation.ban.borrow().as_ref().is_some_and(is_over) {
+                let is_expired = |banned: &BanInfo| banned.until_ms <= now_ms;
+                if reputation.ban.borrow().as_ref().is_some_and(is_expired) {
                     reputation.replace_ban(None);
                 }
-                Arc::strong_count(reputation) > 1 || reputation.is_memorable()
+                Arc::strong_count(reputation) > 1 || reputation.is_worth_keeping()
             });
             count += of_worker.len();
             !of_worker.is_empty()
@@ -296,11 +296,11 @@ mod tests {
     use super::*;
 
     const WINDOW: Duration = Duration::from_secs(600);
-    const HOME: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 1));
-    const ELSEWHERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 2));
+    const OWNER_IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 1));
+    const OTHER_IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 2));
 
-    fn banned() -> Banned {
-        Banned {
+    fn banned() -> BanInfo {
+        BanInfo {
             reason: "test".into(),
             since_ms: 1,
             until_ms: 100,
@@ -310,15 +310,15 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_window_slides_and_is_shared_by_all_connections_of_a_worker() {
+    async fn window_slides_and_is_shared_by_connections_of_a_worker() {
         let reputations = Reputations::new(WINDOW);
         let counts = |accepted, work, bad| Counts { accepted, work, bad };
-        let first = reputations.of("xet:a", "rig", HOME);
+        let first = reputations.of("xet:a", "rig", OWNER_IP);
         first.note_accepted(7);
         first.note_bad();
-        let second = reputations.of("xet:a", "rig", HOME);
+        let second = reputations.of("xet:a", "rig", OWNER_IP);
         assert_eq!(second.note_bad(), counts(1, 7, 2));
-        assert_eq!(reputations.of("xet:a", "other", HOME).counts(), Counts::default());
+        assert_eq!(reputations.of("xet:a", "other", OWNER_IP).counts(), Counts::default());
 
         tokio::time::advance(Duration::from_secs(540)).await;
         second.note_accepted(7);
@@ -330,43 +330,43 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_reconnect_does_not_wash_away_bad_shares_and_good_leavers_are_forgotten() {
+    async fn bad_shares_survive_a_reconnect_and_clean_workers_are_pruned() {
         let reputations = Reputations::new(WINDOW);
-        reputations.of("xet:a", "bad", HOME).note_bad();
-        reputations.of("xet:a", "good", HOME).note_accepted(7);
-        let present = reputations.of("xet:a", "present", HOME);
-        reputations.forget(0);
+        reputations.of("xet:a", "bad", OWNER_IP).note_bad();
+        reputations.of("xet:a", "good", OWNER_IP).note_accepted(7);
+        let current = reputations.of("xet:a", "present", OWNER_IP);
+        reputations.prune(0);
         assert_eq!(reputations.known.lock().count, 2);
-        assert_eq!(reputations.of("xet:a", "bad", HOME).counts().bad, 1);
-        assert!(Arc::ptr_eq(&reputations.of("xet:a", "present", HOME), &present));
+        assert_eq!(reputations.of("xet:a", "bad", OWNER_IP).counts().bad, 1);
+        assert!(Arc::ptr_eq(&reputations.of("xet:a", "present", OWNER_IP), &current));
 
         tokio::time::advance(WINDOW).await;
-        drop(present);
-        reputations.forget(0);
+        drop(current);
+        reputations.prune(0);
         assert_eq!(reputations.known.lock().count, 0);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_ban_is_told_once_outlives_its_connections_and_ends() {
+    async fn ban_is_signaled_once_outlives_its_connections_and_expires() {
         let reputations = Reputations::new(WINDOW);
-        let reputation = reputations.of("xet:a", "rig", HOME);
-        let mut told = reputation.subscribe();
+        let reputation = reputations.of("xet:a", "rig", OWNER_IP);
+        let mut receiver = reputation.subscribe();
         reputation.note_bad();
         assert!(reputation.ban(banned()));
         assert!(!reputation.ban(banned()), "it is banned already");
-        assert!(told.has_changed().unwrap() && told.borrow_and_update().is_some());
+        assert!(receiver.has_changed().unwrap() && receiver.borrow_and_update().is_some());
         assert_eq!(reputation.counts().bad, 0, "a ban is the end of the story");
-        drop((reputation, told));
+        drop((reputation, receiver));
 
-        reputations.forget(99);
-        assert!(reputations.of("xet:a", "rig", HOME).banned().is_some());
-        reputations.forget(100);
-        assert_eq!(reputations.of("xet:a", "rig", HOME).banned(), None);
+        reputations.prune(99);
+        assert!(reputations.of("xet:a", "rig", OWNER_IP).banned().is_some());
+        reputations.prune(100);
+        assert_eq!(reputations.of("xet:a", "rig", OWNER_IP).banned(), None);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn trust_is_lost_by_bad_shares_and_won_back_by_good_ones() {
-        let reputation = Reputations::new(WINDOW).of("xet:a", "rig", HOME);
+    async fn bad_shares_remove_trust_and_good_shares_restore_it() {
+        let reputation = Reputations::new(WINDOW).of("xet:a", "rig", OWNER_IP);
         assert!(reputation.is_trusted());
         reputation.note_bad();
         assert!(!reputation.is_trusted());
@@ -377,13 +377,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_another_address_sends_under_the_same_name_is_its_own() {
+    async fn reputation_is_separate_for_each_ip_address() {
         let reputations = Reputations::new(WINDOW);
         let (owner, other) =
-            (reputations.of("xet:a", "rig", HOME), reputations.of("xet:a", "rig", ELSEWHERE));
+            (reputations.of("xet:a", "rig", OWNER_IP), reputations.of("xet:a", "rig", OTHER_IP));
         other.note_bad();
         assert!(owner.is_trusted() && !other.is_trusted());
-        other.ban(Banned { scope: Scope::WorkerAtSource, ..banned() });
+        other.ban(BanInfo { scope: Scope::WorkerAtSource, ..banned() });
         assert!(owner.banned().is_none());
         let third = IpAddr::from([203, 0, 113, 3]);
         assert!(reputations.of("xet:a", "rig", third).banned().is_none());

@@ -8,11 +8,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::abuse::connection_limits::SHED;
 use crate::abuse::eviction::Ticket;
-use crate::dialect::refusal::{Refusal, RefusalKind};
+use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::metrics::Metrics;
 
 /// Fraction of the verification queue above which only known workers are admitted.
-const BUSY_PARTS: (usize, usize) = (1, 2);
+const BUSY_FRACTION: (usize, usize) = (1, 2);
 
 const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining connections for \
     known workers, use another node";
@@ -20,7 +20,7 @@ const BUSY: &str = "the node is at its share verification limit and currently ac
     workers, use another node";
 
 /// Rejects new workers under load.
-pub(crate) struct Shedding {
+pub(crate) struct LoadShedder {
     /// Number of shares that are waiting for verification.
     pub(crate) load: Arc<AtomicUsize>,
     /// Capacity of the verification queue.
@@ -28,22 +28,22 @@ pub(crate) struct Shedding {
     pub(crate) metrics: Metrics,
 }
 
-impl Shedding {
+impl LoadShedder {
     /// Returns the rejection for a worker that must use another node. Otherwise marks its ticket as
     /// authorized.
-    pub(crate) fn refusal(&self, is_known: bool, ticket: &Ticket) -> Option<Refusal> {
-        let (part, of) = BUSY_PARTS;
+    pub(crate) fn rejection(&self, is_known: bool, ticket: &Ticket) -> Option<RequestRejection> {
+        let (numerator, denominator) = BUSY_FRACTION;
         let load = self.load.load(Ordering::Relaxed);
-        let is_busy = load.saturating_mul(of) > self.queue_max.saturating_mul(part);
+        let is_busy = load.saturating_mul(denominator) > self.queue_max.saturating_mul(numerator);
         let (label, message) = if is_busy && !is_known {
             ("verification", BUSY)
-        } else if !ticket.settle(is_known) {
+        } else if !ticket.try_authorize(is_known) {
             ("connections", NEARLY_FULL)
         } else {
             return None;
         };
         self.metrics.abuse.shed.of(label).inc();
-        let refusal = Refusal::other(message).of_kind(RefusalKind::Shed);
-        Some(refusal.and_close(SHED))
+        let rejection = RequestRejection::other(message).with_kind(RejectionKind::Shed);
+        Some(rejection.and_close(SHED))
     }
 }

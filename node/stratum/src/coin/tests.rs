@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 
 use super::*;
-use crate::testing::{self, NOT_READY, TestCoin, WITHDRAWN, config, server_over};
+use crate::testing::{self, NOT_READY, TestCoin, WITHDRAWN, config, server_with};
 use crate::{StratumConfig, StratumServer};
 
 /// Far above every share difficulty here, and far below a block.
@@ -69,9 +69,9 @@ impl Miner {
 #[tokio::test]
 async fn two_servers_of_one_process_credit_their_own_coins() {
     let default = ledger();
-    let second = CoinCluster::of(default.clone(), CoinId::new(2));
-    let (first_server, _) = server_over(default.clone(), config()).await;
-    let (second_server, context) = server_over(second.clone(), config()).await;
+    let second = CoinCluster::wrap(default.clone(), CoinId::new(2));
+    let (first_server, _) = server_with(default.clone(), config()).await;
+    let (second_server, context) = server_with(second.clone(), config()).await;
     assert_eq!(Miner::log_in(&first_server).await.share(GOOD).await, "ok");
     // The same batch ID as the first server's, and then a block.
     for work in [GOOD, u64::MAX] {
@@ -89,10 +89,10 @@ async fn two_servers_of_one_process_credit_their_own_coins() {
 }
 
 #[tokio::test]
-async fn only_invalid_work_counts_against_a_miner_and_an_unavailable_hasher_does_not() {
+async fn unavailable_hasher_does_not_count_against_the_miner() {
     let mut config = config();
     config.bans.shares_min = 1;
-    let (server, context) = server_over(ledger(), config).await;
+    let (server, context) = server_with(ledger(), config).await;
     let mut miner = Miner::log_in(&server).await;
     let is_ready = &context.coin().is_hasher_ready;
     is_ready.store(false, Ordering::Relaxed);
@@ -109,7 +109,7 @@ async fn only_invalid_work_counts_against_a_miner_and_an_unavailable_hasher_does
 #[tokio::test]
 async fn a_change_of_difficulty_sends_a_job_without_a_new_template() {
     let config = StratumConfig { target_share_interval_ms: 3_600_000, ..config() };
-    let (server, _) = server_over(ledger(), config).await;
+    let (server, _) = server_with(ledger(), config).await;
     let mut miner = Miner::log_in(&server).await;
     for work in GOOD..GOOD + 20 {
         if let Some(difficulty) = miner.share(work).await.strip_prefix("job ") {
@@ -120,10 +120,10 @@ async fn a_change_of_difficulty_sends_a_job_without_a_new_template() {
 }
 
 #[tokio::test]
-async fn a_protocol_hears_of_draining_and_of_withdrawn_jobs() {
-    let (server, context) = server_over(ledger(), config()).await;
+async fn protocol_is_notified_of_draining_and_withdrawn_jobs() {
+    let (server, context) = server_with(ledger(), config()).await;
     let mut miner = Miner::log_in(&server).await;
-    server.exit().let_go(Duration::ZERO).await;
+    server.drain_handle().disconnect_all(Duration::ZERO).await;
     assert_eq!(miner.line().await, "reconnect");
     assert!(miner.line().await.contains("drained"));
 
@@ -136,9 +136,9 @@ async fn a_protocol_hears_of_draining_and_of_withdrawn_jobs() {
 #[tokio::test]
 async fn a_listener_with_a_protocol_of_another_coin_is_rejected() {
     let mut config = config();
-    config.listeners[0].speaks = Protocol::new("getwork");
-    assert_eq!(format!("{:?}", config.listeners[0].speaks), "Getwork");
-    let started = StratumServer::start(config, testing::parts(ledger()), TestCoin::new());
+    config.listeners[0].protocol = Protocol::new("getwork");
+    assert_eq!(format!("{:?}", config.listeners[0].protocol), "Getwork");
+    let started = StratumServer::start(config, testing::deps(ledger()), TestCoin::new());
     let error = started.await.err().unwrap().to_string();
     assert!(error.contains("does not support getwork"), "{error}");
 }

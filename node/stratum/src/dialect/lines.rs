@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 use tokio_util::codec::{AnyDelimiterCodec, AnyDelimiterCodecError, FramedRead};
 
-use crate::client::{Answer, Client};
+use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::paced_lines::{LinePacing, PacedLines};
@@ -40,7 +40,7 @@ pub trait LineSession<C: Coin>: Send {
     fn line(&mut self, line: &str, context: &Context<C>, out: &mut BytesMut) -> Next;
 
     /// Writes the response to a share.
-    fn answer(&self, answer: Answer, out: &mut BytesMut);
+    fn response(&self, response: ShareResponse, out: &mut BytesMut);
 
     /// Writes a job. The first call follows the line that made the session ready, if there is a job, so a
     /// login response that contains the job can be written here.
@@ -67,7 +67,7 @@ pub trait LineSession<C: Coin>: Send {
     fn ping(&self, out: &mut BytesMut);
 
     /// Writes the reason why the connection is about to be closed.
-    fn last_word(&self, message: &str, out: &mut BytesMut);
+    fn close_message(&self, message: &str, out: &mut BytesMut);
 
     /// Returns the line pacing, once the miner is known to drop lines that arrive together.
     fn pacing(&self) -> Option<LinePacing> {
@@ -92,7 +92,7 @@ pub(crate) type Reader<S> = FramedRead<S, AnyDelimiterCodec>;
 
 /// The reason why no line could be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Unread {
+pub(crate) enum ReadError {
     TooLong,
     /// The line is not text.
     Binary,
@@ -101,24 +101,24 @@ pub(crate) enum Unread {
 }
 
 /// Creates a reader for lines of at most `line_bytes_max` bytes.
-pub(crate) fn reader<S: AsyncRead>(stream: S, line_bytes_max: usize, at_once: usize) -> Reader<S> {
+pub(crate) fn reader<S: AsyncRead>(stream: S, line_bytes_max: usize, capacity: usize) -> Reader<S> {
     let end = || b"\n".to_vec();
     let codec = AnyDelimiterCodec::new_with_max_length(end(), end(), line_bytes_max);
-    FramedRead::with_capacity(stream, codec, at_once)
+    FramedRead::with_capacity(stream, codec, capacity)
 }
 
 /// Reads the next line, without its terminator. Cancel safe.
 pub(crate) async fn next_line<S: AsyncRead + Unpin>(
     lines: &mut Reader<S>,
-) -> Result<String, Unread> {
+) -> Result<String, ReadError> {
     match lines.next().await {
-        Some(Ok(line)) => text_of(line.strip_suffix(b"\r").unwrap_or(&line)),
-        Some(Err(AnyDelimiterCodecError::MaxChunkLengthExceeded)) => Err(Unread::TooLong),
-        Some(Err(AnyDelimiterCodecError::Io(_))) | None => Err(Unread::Ended),
+        Some(Ok(line)) => decode_line(line.strip_suffix(b"\r").unwrap_or(&line)),
+        Some(Err(AnyDelimiterCodecError::MaxChunkLengthExceeded)) => Err(ReadError::TooLong),
+        Some(Err(AnyDelimiterCodecError::Io(_))) | None => Err(ReadError::Ended),
     }
 }
 
-fn text_of(line: &[u8]) -> Result<String, Unread> {
+fn decode_line(line: &[u8]) -> Result<String, ReadError> {
     if let Ok(text) = std::str::from_utf8(line) {
         return Ok(text.to_owned());
     }
@@ -129,7 +129,7 @@ fn text_of(line: &[u8]) -> Result<String, Unread> {
     let is_control = |byte: &u8| byte.is_ascii_control() && *byte != b'\t';
     match is_whole && !line.iter().any(is_control) {
         true => Ok(line.iter().copied().map(char::from).collect()),
-        false => Err(Unread::Binary),
+        false => Err(ReadError::Binary),
     }
 }
 
@@ -155,9 +155,9 @@ impl<C: Coin, S: AsyncRead> Lines<C, S> {
         if self.is_first && !line.trim().is_empty() {
             self.is_first = false;
             if is_header(line.as_bytes()) {
-                let remote = self.client.visitor.remote;
-                context.shared.gatekeeper.note_proxy(remote, &UNLISTED);
-                self.session.last_word(UNLISTED.to_miner, &mut self.out);
+                let remote = self.client.info.remote;
+                context.shared.guard.note_proxy(remote, &UNLISTED);
+                self.session.close_message(UNLISTED.to_miner, &mut self.out);
                 return Next::Close(UNLISTED.reason);
             }
             if let Some(session) = self.session.detect(line) {
@@ -184,7 +184,7 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin> Lines<C, S> {
 }
 
 impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, S> {
-    type Input = Result<String, Unread>;
+    type Input = Result<String, ReadError>;
 
     fn is_ready(&self) -> bool {
         self.session.is_ready()
@@ -194,7 +194,7 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
         next_line(&mut self.lines).await
     }
 
-    fn take(&mut self, line: Self::Input, context: &Context<C>) -> Next {
+    fn handle_input(&mut self, line: Self::Input, context: &Context<C>) -> Next {
         let (message, reason) = match line {
             Ok(line) => {
                 let next = self.line(&line, context);
@@ -205,18 +205,18 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
                 }
                 return next;
             }
-            Err(Unread::TooLong) => ("the line is too long", "oversized"),
-            Err(Unread::Binary) => {
+            Err(ReadError::TooLong) => ("the line is too long", "oversized"),
+            Err(ReadError::Binary) => {
                 ("the line is not text; is the miner using TLS on a non-TLS port?", "binary")
             }
-            Err(Unread::Ended) => return Next::Close("client"),
+            Err(ReadError::Ended) => return Next::Close("client"),
         };
-        self.last_word(message);
+        self.close_message(message);
         Next::Close(reason)
     }
 
-    fn answer(&mut self, answer: Answer) {
-        self.session.answer(answer, &mut self.out);
+    fn response(&mut self, response: ShareResponse) {
+        self.session.response(response, &mut self.out);
     }
 
     fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>) {
@@ -249,8 +249,8 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
         self.session.ping(&mut self.out);
     }
 
-    fn last_word(&mut self, message: &str) {
-        self.session.last_word(message, &mut self.out);
+    fn close_message(&mut self, message: &str) {
+        self.session.close_message(message, &mut self.out);
     }
 
     fn due(&self) -> Option<Instant> {
@@ -280,14 +280,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_of_any_code_page_is_read_and_what_is_none_is_not() {
-        assert_eq!(text_of("Гараж".as_bytes()), Ok("Гараж".to_owned()));
+    fn text_in_any_code_page_is_accepted_and_binary_is_rejected() {
+        assert_eq!(decode_line("Гараж".as_bytes()), Ok("Гараж".to_owned()));
         let [garage, attic] = [&b"{\"\xc3\xe0\xf0\xe0\xe6\"}"[..], b"{\"\xd7\xe5\xf0\xe4\xe0\"} "];
-        assert_ne!(text_of(garage).unwrap(), text_of(attic).unwrap());
-        assert!(text_of(b"shake~{\"work\":\"\xff\"}").is_ok());
-        assert_eq!(text_of(b"\x16\x03\x01\xff"), Err(Unread::Binary));
-        for none in [&b"\xff"[..], b"submit~\xff", b"{\xff", b"{\"\xff\0\"}"] {
-            assert_eq!(text_of(none), Err(Unread::Binary), "{none:?}");
+        assert_ne!(decode_line(garage).unwrap(), decode_line(attic).unwrap());
+        assert!(decode_line(b"shake~{\"work\":\"\xff\"}").is_ok());
+        assert_eq!(decode_line(b"\x16\x03\x01\xff"), Err(ReadError::Binary));
+        for binary in [&b"\xff"[..], b"submit~\xff", b"{\xff", b"{\"\xff\0\"}"] {
+            assert_eq!(decode_line(binary), Err(ReadError::Binary), "{binary:?}");
         }
     }
 }

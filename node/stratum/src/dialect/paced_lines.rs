@@ -31,28 +31,28 @@ pub struct LinePacing {
 pub(crate) struct PacedLines {
     pacing: LinePacing,
     next_at: Instant,
-    job: Option<Waiting>,
+    job: Option<PendingJob>,
     /// The newest job's difficulty line, to be repeated in case an earlier one was lost.
-    again: Option<(u64, Bytes)>,
+    repeat: Option<(u64, Bytes)>,
     others: VecDeque<Bytes>,
     /// The last difficulty sent to the miner; 0 before the first.
-    told: u64,
+    announced: u64,
     /// Whether any job has been written.
     has_job: bool,
     /// Whether the last line was a job, in which case another line goes next.
     is_others_turn: bool,
-    is_turn_of_again: bool,
+    is_repeat_turn: bool,
 }
 
 /// The part of the newest job that has not been written yet.
-struct Waiting {
+struct PendingJob {
     difficulty: u64,
     /// The difficulty line, if the protocol has one.
-    told: Option<Bytes>,
+    announced: Option<Bytes>,
     /// Whether the difficulty line is also sent before the job, which is only necessary when the
     /// difficulty rises. A share that is too easy counts against the miner, but one that is too
     /// hard does not.
-    is_told_before: bool,
+    is_announced_first: bool,
     job: Bytes,
 }
 
@@ -62,44 +62,44 @@ impl PacedLines {
             pacing,
             next_at: now,
             job: None,
-            again: None,
+            repeat: None,
             others: VecDeque::new(),
-            told: 0,
+            announced: 0,
             has_job: false,
             is_others_turn: false,
-            is_turn_of_again: false,
+            is_repeat_turn: false,
         }
     }
 
     /// Queues a job. `lines` holds the difficulty line, if the protocol has one, and then the job
     /// line.
     pub(crate) fn job(&mut self, difficulty: u64, mut lines: BytesMut) {
-        let job = lines.split_off(first_line(&lines));
-        let (told, job) = match job.is_empty() {
+        let job = lines.split_off(first_line_len(&lines));
+        let (announced, job) = match job.is_empty() {
             true => (None, lines),
-            false => (Some(self.fill_up(lines)), job),
+            false => (Some(self.pad(lines)), job),
         };
-        self.job = Some(Waiting {
+        self.job = Some(PendingJob {
             difficulty,
-            is_told_before: told.is_some() && difficulty > self.told,
-            told,
-            job: self.fill_up(job),
+            is_announced_first: announced.is_some() && difficulty > self.announced,
+            announced,
+            job: self.pad(job),
         });
     }
 
     /// Queues lines other than jobs.
     pub(crate) fn others(&mut self, mut lines: BytesMut) {
         while !lines.is_empty() {
-            let line = lines.split_to(first_line(&lines));
+            let line = lines.split_to(first_line_len(&lines));
             // Login responses are not padded.
             self.others.push_back(match self.has_job {
-                true => self.fill_up(line),
+                true => self.pad(line),
                 false => line.freeze(),
             });
         }
     }
 
-    fn fill_up(&self, mut line: BytesMut) -> Bytes {
+    fn pad(&self, mut line: BytesMut) -> Bytes {
         if let Some(size) = self.pacing.read_bytes
             && line.ends_with(b"\n")
         {
@@ -112,7 +112,7 @@ impl PacedLines {
 
     /// Returns when the next line is due; `None` if the queue is empty.
     pub(crate) fn due(&self) -> Option<Instant> {
-        let is_waiting = self.job.is_some() || self.again.is_some() || !self.others.is_empty();
+        let is_waiting = self.job.is_some() || self.repeat.is_some() || !self.others.is_empty();
         is_waiting.then_some(self.next_at)
     }
 
@@ -127,46 +127,46 @@ impl PacedLines {
         }
         // Login responses precede the first job.
         match self.is_others_turn || !self.has_job {
-            true => self.next_other().or_else(|| self.next_of_job()),
-            false => self.next_of_job().or_else(|| self.next_other()),
+            true => self.next_other().or_else(|| self.next_job_line()),
+            false => self.next_job_line().or_else(|| self.next_other()),
         }
     }
 
-    fn next_of_job(&mut self) -> Option<Bytes> {
-        let mut waiting = self.job.take()?;
-        if std::mem::take(&mut waiting.is_told_before) {
-            let told = waiting.told.clone();
+    fn next_job_line(&mut self) -> Option<Bytes> {
+        let mut pending = self.job.take()?;
+        if std::mem::take(&mut pending.is_announced_first) {
+            let announced = pending.announced.clone();
             // Set even if another job replaces this one, so that frequent jobs are still sent.
-            self.told = waiting.difficulty;
-            self.job = Some(waiting);
-            return told;
+            self.announced = pending.difficulty;
+            self.job = Some(pending);
+            return announced;
         }
-        self.again = waiting.told.map(|told| (waiting.difficulty, told));
+        self.repeat = pending.announced.map(|announced| (pending.difficulty, announced));
         self.has_job = true;
         self.is_others_turn = true;
-        Some(waiting.job)
+        Some(pending.job)
     }
 
     fn next_other(&mut self) -> Option<Bytes> {
         self.is_others_turn = false;
-        let is_again = self.again.is_some() && (self.is_turn_of_again || self.others.is_empty());
-        self.is_turn_of_again = !is_again;
-        if !is_again {
+        let is_repeat = self.repeat.is_some() && (self.is_repeat_turn || self.others.is_empty());
+        self.is_repeat_turn = !is_repeat;
+        if !is_repeat {
             return self.others.pop_front();
         }
-        let (difficulty, line) = self.again.take()?;
-        self.told = difficulty;
+        let (difficulty, line) = self.repeat.take()?;
+        self.announced = difficulty;
         Some(line)
     }
 
     /// Drops the queued job and returns all other queued lines, for a connection that is closing.
     pub(crate) fn rest(&mut self) -> Bytes {
-        (self.job, self.again) = (None, None);
+        (self.job, self.repeat) = (None, None);
         self.others.drain(..).flatten().collect()
     }
 }
 
-fn first_line(lines: &[u8]) -> usize {
+fn first_line_len(lines: &[u8]) -> usize {
     let end = lines.iter().position(|byte| *byte == b'\n');
     end.map_or(lines.len(), |end| end + 1)
 }
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn every_line_comes_alone_and_a_rising_difficulty_before_its_job() {
+    async fn lines_are_sent_singly_and_a_higher_difficulty_precedes_its_job() {
         let mut paced = PacedLines::new(PACING, Instant::now());
         paced.others(lines("yes\n"));
         paced.job(5, lines("difficulty 5\njob 1\n"));
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_read_of_the_miners_size_ends_where_a_line_does() {
+    async fn lines_are_padded_to_the_miners_read_size() {
         let pacing = LinePacing { read_bytes: Some(16), ..PACING };
         let mut paced = PacedLines::new(pacing, Instant::now());
         paced.others(lines("yes\n"));
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn nothing_waits_for_ever_behind_jobs_that_keep_coming() {
+    async fn frequent_jobs_do_not_starve_other_lines() {
         let mut now = Instant::now();
         let mut paced = PacedLines::new(PACING, now);
         let mut seen = Vec::new();
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_waits_is_bounded_and_only_the_newest_job_does() {
+    async fn queue_is_bounded_and_keeps_only_the_newest_job() {
         let now = Instant::now();
         let mut paced = PacedLines::new(PACING, now);
         paced.job(5, lines("difficulty 5\njob 1\n"));

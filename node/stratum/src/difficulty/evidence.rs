@@ -14,7 +14,7 @@
 //! and loses little, because the exact start of a long period does not matter.
 
 /// Maximum number of groups of the same size. Above it, the oldest two are merged.
-const GROUPS_OF_A_SIZE: usize = 3;
+const GROUPS_PER_SIZE: usize = 3;
 /// Maximum number of shares that are kept. More would stabilize the steady state but delay the
 /// detection of slow drifts; 512 shares give the hashrate to within 4 %.
 const SHARES_MAX: u32 = 512;
@@ -56,7 +56,7 @@ pub(crate) struct Finding {
 
 impl Finding {
     /// Returns whether the period spans the entire stored history.
-    pub(crate) fn is_everything(&self) -> bool {
+    pub(crate) fn covers_all_history(&self) -> bool {
         self.older == 0
     }
 
@@ -105,13 +105,13 @@ impl Evidence {
 
     /// Returns the strongest evidence against a difficulty that implies one share per
     /// `exposure_per_share`.
-    pub(crate) fn strongest(&self, exposure_of_a_share: f64) -> Finding {
+    pub(crate) fn strongest(&self, exposure_per_share: f64) -> Finding {
         let (mut shares, mut exposure) = (0.0, self.waiting);
-        let mut strongest = finding(0.0, exposure / exposure_of_a_share, self.groups.len());
+        let mut strongest = finding(0.0, exposure / exposure_per_share, self.groups.len());
         for (older, group) in self.groups.iter().enumerate().rev() {
             shares += group.weight;
             exposure += group.exposure;
-            let longer = finding(shares, exposure / exposure_of_a_share, older);
+            let longer = finding(shares, exposure / exposure_per_share, older);
             if longer.strength > strongest.strength {
                 strongest = longer;
             }
@@ -129,7 +129,7 @@ impl Evidence {
         loop {
             let same =
                 self.groups[..end].iter().rev().take_while(|group| group.count == count).count();
-            if same <= GROUPS_OF_A_SIZE {
+            if same <= GROUPS_PER_SIZE {
                 return;
             }
             let oldest = self.groups.remove(end - same);
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_that_come_as_expected_are_no_evidence() {
+    fn shares_at_the_expected_rate_are_no_evidence() {
         let mut evidence = Evidence::default();
         for _ in 0..10_000 {
             evidence.wait(5.0, 1_000);
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_of_so_many_intervals_has_that_strength() {
+    fn strength_of_a_gap_equals_its_length_in_intervals() {
         let mut evidence = Evidence::default();
         for _ in 0..100 {
             evidence.wait(5.0, 1_000);
@@ -174,12 +174,12 @@ mod tests {
         evidence.wait(35.0, 1_000);
         let finding = evidence.strongest(5.0 / 1_000.0);
         assert!((finding.strength - 7.0).abs() < 0.1, "{finding:?}");
-        assert!(!finding.is_everything() && !finding.is_too_many());
+        assert!(!finding.covers_all_history() && !finding.is_too_many());
         assert!(finding.ratio() < 0.1, "{finding:?}");
     }
 
     #[test]
-    fn a_new_speed_is_found_from_where_it_began() {
+    fn hashrate_change_is_detected_from_its_start() {
         let mut evidence = Evidence::default();
         for gap_s in [5.0; 100].into_iter().chain([0.5; 20]) {
             evidence.wait(gap_s, 1_000);
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_seen_under_another_difficulty_still_counts() {
+    fn evidence_survives_a_difficulty_change() {
         let mut evidence = Evidence::default();
         for difficulty in [[1_000; 20], [8_000; 20]].concat() {
             evidence.wait(difficulty as f64 / 200.0, difficulty);

@@ -44,8 +44,8 @@ const SHARES_TO_SETTLE: f64 = 40.0;
 /// history. A stalled connection delivers several shares at once.
 const RISE_INTERVALS: f64 = 1.0;
 /// Target intervals without a share before the first timer check, and between subsequent checks.
-const SILENT_INTERVALS: f64 = 4.0;
-const LOOK_INTERVALS: f64 = 0.5;
+const FIRST_CHECK_INTERVALS: f64 = 4.0;
+const CHECK_INTERVALS: f64 = 0.5;
 /// Limits on the factor of one change.
 const STEP_DOWN: f64 = 1.0 / 8.0;
 const STEP_UP: f64 = 64.0;
@@ -55,7 +55,7 @@ const IDLE_INTERVALS: f64 = 6.0;
 
 /// The target share interval and the difficulty bounds.
 #[derive(Debug, Clone, Copy)]
-pub struct Aim {
+pub struct VardiffTarget {
     /// Target time between two shares of a worker.
     pub interval_ms: u64,
     pub minimum: u64,
@@ -65,13 +65,13 @@ pub struct Aim {
 /// The difficulty of one session.
 #[derive(Debug)]
 pub struct Vardiff {
-    aim: Aim,
+    target: VardiffTarget,
     /// The difficulty at which the worker is estimated to send a share every `target.interval_ms`.
     difficulty: u64,
     /// The fixed difficulty that the miner requested.
     fixed: Option<u64>,
     /// The newest job's shortest interval divided by `target.interval_ms`; at least 1.
-    stretch: f64,
+    interval_factor: f64,
     /// Shares since the last [`Self::demand`].
     new_shares: u32,
     /// Whether the newest evidence is an unverified share.
@@ -83,25 +83,25 @@ pub struct Vardiff {
     job_difficulty: Option<u64>,
     evidence: Evidence,
     /// The time up to which elapsed time has been added to `evidence`.
-    told: Instant,
+    advanced_to: Instant,
     last_share: Instant,
 }
 
 impl Vardiff {
     /// Starts at `difficulty`, clamped to the bounds, and stays there if `is_fixed`.
-    pub fn new(aim: Aim, difficulty: u64, is_fixed: bool, now: Instant) -> Self {
-        let difficulty = difficulty.clamp(aim.minimum, aim.maximum);
+    pub fn new(target: VardiffTarget, difficulty: u64, is_fixed: bool, now: Instant) -> Self {
+        let difficulty = difficulty.clamp(target.minimum, target.maximum);
         Self {
-            aim,
+            target,
             difficulty,
             fixed: is_fixed.then_some(difficulty),
-            stretch: 1.0,
+            interval_factor: 1.0,
             new_shares: 0,
             is_unverified: false,
             is_applied: false,
             job_difficulty: None,
             evidence: Evidence::default(),
-            told: now,
+            advanced_to: now,
             last_share: now,
         }
     }
@@ -132,9 +132,9 @@ impl Vardiff {
         if self.job_difficulty.is_none() {
             self.last_share = now;
         }
-        self.tell(now);
-        let (difficulty, stretch) = self.under_load(shortest);
-        self.stretch = stretch.max(1.0);
+        self.advance(now);
+        let (difficulty, interval_factor) = self.under_load(shortest);
+        self.interval_factor = interval_factor.max(1.0);
         self.job_difficulty = Some(difficulty);
         self.is_applied = true;
         difficulty
@@ -149,12 +149,12 @@ impl Vardiff {
     /// Returns the difficulty at which shares are at least `shortest` apart on average, and
     /// `shortest` in target intervals.
     fn under_load(&self, shortest: Duration) -> (u64, f64) {
-        let stretch = match self.is_load_test() {
+        let interval_factor = match self.is_load_test() {
             true => 0.0,
             false => shortest.as_secs_f64() / self.interval_s(),
         };
-        let floor = ((self.difficulty as f64 * stretch) as u64).min(self.aim.maximum);
-        (self.difficulty().max(floor), stretch)
+        let floor = ((self.difficulty as f64 * interval_factor) as u64).min(self.target.maximum);
+        (self.difficulty().max(floor), interval_factor)
     }
 
     /// At difficulty 1 every hash is a share. Load generators rely on keeping it, and get it only
@@ -189,7 +189,7 @@ impl Vardiff {
         let Some(job_difficulty) = self.job_difficulty else {
             return;
         };
-        self.tell(now);
+        self.advance(now);
         self.last_share = now;
         self.new_shares = self.new_shares.saturating_add(1);
         self.is_unverified = false;
@@ -204,42 +204,42 @@ impl Vardiff {
     /// lowering its difficulty would send more shares to an overloaded pool.
     pub(crate) fn hold(&mut self, now: Instant) {
         self.evidence.forget_wait();
-        self.told = now;
+        self.advanced_to = now;
         self.last_share = now;
     }
 
     /// Checks a worker that may be idle, and returns whether the difficulty changed.
     pub fn tick(&mut self, now: Instant) -> bool {
-        if now - self.last_share < self.intervals(SILENT_INTERVALS) {
+        if now - self.last_share < self.intervals(FIRST_CHECK_INTERVALS) {
             return false;
         }
-        self.tell(now);
+        self.advance(now);
         let before = self.difficulty();
         self.adjust();
         self.difficulty() != before
     }
 
     /// Returns when [`Self::tick`] should be called next.
-    pub fn next_look(&self, now: Instant) -> Instant {
-        let silent = self.last_share + self.intervals(SILENT_INTERVALS);
-        if silent > now { silent } else { now + self.intervals(LOOK_INTERVALS) }
+    pub fn next_check(&self, now: Instant) -> Instant {
+        let first_check = self.last_share + self.intervals(FIRST_CHECK_INTERVALS);
+        if first_check > now { first_check } else { now + self.intervals(CHECK_INTERVALS) }
     }
 
     fn intervals(&self, count: f64) -> Duration {
-        Duration::from_millis(self.aim.interval_ms).mul_f64(count * self.stretch)
+        Duration::from_millis(self.target.interval_ms).mul_f64(count * self.interval_factor)
     }
 
     fn interval_s(&self) -> f64 {
-        self.aim.interval_ms as f64 / 1_000.0
+        self.target.interval_ms as f64 / 1_000.0
     }
 
-    fn tell(&mut self, now: Instant) {
-        let passed = now.saturating_duration_since(self.told);
+    fn advance(&mut self, now: Instant) {
+        let passed = now.saturating_duration_since(self.advanced_to);
         // A worker cannot find shares before its first job.
         if let Some(difficulty) = self.job_difficulty {
             self.evidence.wait(passed.as_secs_f64(), difficulty);
         }
-        self.told = now;
+        self.advanced_to = now;
     }
 
     /// Returns the strength of evidence that is required to change the difficulty.
@@ -254,14 +254,15 @@ impl Vardiff {
             return;
         }
         let finding = self.evidence.strongest(self.interval_s() / self.difficulty as f64);
-        let is_rise_early =
-            finding.is_too_many() && finding.expected < RISE_INTERVALS && !finding.is_everything();
+        let is_rise_early = finding.is_too_many()
+            && finding.expected < RISE_INTERVALS
+            && !finding.covers_all_history();
         if finding.strength <= self.strength_needed() || is_rise_early {
             return;
         }
         let next = self.difficulty as f64 * finding.ratio().clamp(STEP_DOWN, STEP_UP);
         // The cast to an integer saturates, and the bounds are integers.
-        let next = (next as u64).clamp(self.aim.minimum, self.aim.maximum);
+        let next = (next as u64).clamp(self.target.minimum, self.target.maximum);
         if next != self.difficulty {
             self.difficulty = next;
             self.is_applied = false;

@@ -1,7 +1,7 @@
 //! Authorizes a login and determines its account and starting difficulty.
 //!
 //! A worker's last difficulty is read from the replicated state, so that it continues at that
-//! difficulty on any node (guarantee P7, tested by `difficulty_continues_after_a_reconnect`).
+//! difficulty on any node (guarantee P7, tested by `difficulty_persists_across_reconnect`).
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,13 +16,13 @@ use tokio::time::Instant;
 use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::source_of;
 use crate::abuse::ledger_bans;
-use crate::abuse::newcomers::{Entry, Newcomers};
+use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;
-use crate::abuse::shedding::Shedding;
-use crate::client::{Account, Client, Visitor};
-use crate::dialect::refusal::{Refusal, RefusalKind};
-use crate::difficulty::vardiff::{Aim, Vardiff};
-use crate::login::gatekeeper::{Gatekeeper, Pass};
+use crate::abuse::shedding::LoadShedder;
+use crate::client::{Account, Client, ConnectionInfo};
+use crate::dialect::rejection::{RejectionKind, RequestRejection};
+use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
+use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
 use crate::server::listener::{PortOptions, Protocol};
@@ -36,7 +36,7 @@ pub struct Grant {
     pub(crate) vardiff: Vardiff,
     /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
-    pub(crate) pass: Pass,
+    pub(crate) credentials: Credentials,
     pub(crate) reputation: Arc<Reputation>,
     /// Messages for the miner about login parameters that were adjusted or ignored.
     pub remarks: Vec<String>,
@@ -44,19 +44,19 @@ pub struct Grant {
 
 impl Grant {
     /// Authorizes `client`, which must not have an account yet.
-    pub fn take_effect(self, client: &Client, protocol: Protocol) {
+    pub fn apply(self, client: &Client, protocol: Protocol) {
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
         client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
-            connection = client.id, remote = %client.visitor.remote,
+            connection = client.id, remote = %client.info.remote,
             miner = &*self.account.address, worker = &*self.account.worker,
             stored_difficulty = self.stored_difficulty, "authorized"
         );
         // Only the connection's own task sets these, once. The account is set last, so a client
         // with an account always has credentials.
-        let _ = client.pass.set(self.pass);
+        let _ = client.credentials.set(self.credentials);
         let _ = client.reputation.set(self.reputation);
         let _ = client.account.set(self.account);
     }
@@ -66,23 +66,23 @@ impl Grant {
 pub(crate) struct Authorizer {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) payees: Arc<dyn Payees>,
-    pub(crate) aim: Aim,
+    pub(crate) target: VardiffTarget,
     pub(crate) starting_difficulty: u64,
-    pub(crate) gatekeeper: Arc<Gatekeeper>,
+    pub(crate) guard: Arc<LoginGuard>,
     pub(crate) bans: Arc<Bans>,
-    pub(crate) shedding: Shedding,
-    pub(crate) newcomers: Arc<Newcomers>,
+    pub(crate) shedding: LoadShedder,
+    pub(crate) new_workers: Arc<NewWorkers>,
 }
 
 /// The stored state that is relevant to a login.
-struct Known {
+struct LedgerInfo {
     settings: Settings,
     worker: Option<Worker>,
     /// The worker's record under its legacy name, without a hash suffix. Set only if `worker` is
     /// `None`.
     former: Option<Worker>,
     referral: Referral,
-    pass: Pass,
+    credentials: Credentials,
     reputation: Arc<Reputation>,
 }
 
@@ -93,34 +93,39 @@ impl Authorizer {
         user: &str,
         worker: Option<&str>,
         password: Option<&str>,
-        visitor: &Visitor,
-    ) -> Result<Grant, Refusal> {
-        let (login, address) = self.read(user, worker, password, visitor)?;
-        self.grant(&login, &address, visitor).inspect_err(|refusal| {
-            let entry = Entry {
-                source: source_of(visitor.remote.ip()),
+        info: &ConnectionInfo,
+    ) -> Result<Grant, RequestRejection> {
+        let (login, address) = self.read(user, worker, password, info)?;
+        self.grant(&login, &address, info).inspect_err(|rejection| {
+            let entry = WorkerKey {
+                source: source_of(info.remote.ip()),
                 address: &address,
                 worker: &login.worker,
             };
             let now_ms = self.bans.now_ms();
-            self.newcomers.note_login(entry, refusal, now_ms);
+            self.new_workers.note_login(entry, rejection, now_ms);
         })
     }
 
-    fn grant(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Grant, Refusal> {
-        let known = self.look_up(login, address, visitor)?;
-        let (worker, former) = (known.worker, known.former);
-        let scheme = choose_scheme(login.scheme, &known.settings)?;
+    fn grant(
+        &self,
+        login: &Login,
+        address: &str,
+        info: &ConnectionInfo,
+    ) -> Result<Grant, RequestRejection> {
+        let stored = self.check_ledger(login, address, info)?;
+        let (worker, former) = (stored.worker, stored.former);
+        let scheme = choose_scheme(login.scheme, &stored.settings)?;
         let is_known = worker.is_some() || former.is_some();
-        if let Some(refusal) = self.shedding.refusal(is_known, &visitor.ticket) {
-            return Err(refusal);
+        if let Some(rejection) = self.shedding.rejection(is_known, &info.ticket) {
+            return Err(rejection);
         }
         let stored_difficulty = worker.map(|worker| worker.difficulty);
         let last_difficulty = stored_difficulty.or(former.map(|worker| worker.difficulty));
-        let vardiff = self.start(login, last_difficulty, &visitor.port_options);
+        let vardiff = self.start_vardiff(login, last_difficulty, &info.port_options);
         let mut remarks = login.remarks.clone();
-        remarks.extend(out_of_bounds(login, &vardiff));
-        let referral_code = match known.referral {
+        remarks.extend(out_of_bounds_remark(login, &vardiff));
+        let referral_code = match stored.referral {
             Referral::Absent => None,
             Referral::Pending(code) => Some(code),
             Referral::Ignored(remark) => {
@@ -137,8 +142,8 @@ impl Authorizer {
             },
             vardiff,
             stored_difficulty,
-            pass: known.pass,
-            reputation: known.reputation,
+            credentials: stored.credentials,
+            reputation: stored.reputation,
             remarks,
         })
     }
@@ -158,32 +163,35 @@ impl Authorizer {
         worker: Option<&str>,
         password: Option<&str>,
         client: &Client,
-        present: &Account,
-    ) -> Result<Vec<String>, Refusal> {
-        let (login, address) = self.read(user, worker, password, &client.visitor)?;
-        if address != *present.address {
-            return Err(Refusal::unauthorized(OTHER_ADDRESS).of_kind(RefusalKind::Again));
+        account: &Account,
+    ) -> Result<Vec<String>, RequestRejection> {
+        let (login, address) = self.read(user, worker, password, &client.info)?;
+        if address != *account.address {
+            return Err(
+                RequestRejection::unauthorized(OTHER_ADDRESS).with_kind(RejectionKind::Again)
+            );
         }
-        let other_terms = |what| {
+        let mismatch = |setting| {
             let message =
-                format!("this connection uses a different {what}, reconnect to change it");
-            Err(Refusal::unauthorized(message).of_kind(RefusalKind::Again))
+                format!("this connection uses a different {setting}, reconnect to change it");
+            Err(RequestRejection::unauthorized(message).with_kind(RejectionKind::Again))
         };
-        if login.scheme.is_some_and(|scheme| scheme != present.scheme) {
-            return other_terms("scheme");
+        if login.scheme.is_some_and(|scheme| scheme != account.scheme) {
+            return mismatch("scheme");
         }
         if login.fixed_difficulty.is_some() {
-            let wanted = self.start(&login, None, &client.visitor.port_options).difficulty();
+            let requested =
+                self.start_vardiff(&login, None, &client.info.port_options).difficulty();
             let vardiff = client.vardiff.lock();
-            let is_present =
-                |vardiff: &Vardiff| vardiff.is_fixed() && vardiff.difficulty() == wanted;
-            if !vardiff.as_ref().is_some_and(is_present) {
-                return other_terms("difficulty");
+            let is_current =
+                |vardiff: &Vardiff| vardiff.is_fixed() && vardiff.difficulty() == requested;
+            if !vardiff.as_ref().is_some_and(is_current) {
+                return mismatch("difficulty");
             }
         }
-        self.look_up(&login, &address, &client.visitor)?;
-        if login.worker != *present.worker {
-            return Ok(vec![one_rig(&login.worker, present)]);
+        self.check_ledger(&login, &address, &client.info)?;
+        if login.worker != *account.worker {
+            return Ok(vec![one_worker_remark(&login.worker, account)]);
         }
         Ok(login.remarks)
     }
@@ -196,21 +204,21 @@ impl Authorizer {
     /// Fails if it names a different address, so that work is never credited to the wrong miner.
     pub(crate) fn check_sender(
         user: &str,
-        present: &Account,
-        visitor: &Visitor,
+        account: &Account,
+        info: &ConnectionInfo,
     ) -> Result<Option<String>, &'static str> {
-        let (user, _) = visitor.port_options.split_difficulty(user);
+        let (user, _) = info.port_options.split_difficulty(user);
         let (_, user) = username::split_scheme(user);
         // Accept any separator between the address and the worker name.
-        let behind = user.strip_prefix(&*present.address);
-        if behind.is_none_or(|behind| behind.starts_with(|c: char| c.is_ascii_alphanumeric())) {
+        let suffix = user.strip_prefix(&*account.address);
+        if suffix.is_none_or(|suffix| suffix.starts_with(|c: char| c.is_ascii_alphanumeric())) {
             return Err(OTHER_ADDRESS);
         }
         let login = username::parse(user, None, None).ok();
         let other = login.filter(|login| {
-            login.worker != username::DEFAULT_WORKER && login.worker != *present.worker
+            login.worker != username::DEFAULT_WORKER && login.worker != *account.worker
         });
-        Ok(other.map(|login| one_rig(&login.worker, present)))
+        Ok(other.map(|login| one_worker_remark(&login.worker, account)))
     }
 
     fn read(
@@ -218,24 +226,30 @@ impl Authorizer {
         user: &str,
         worker: Option<&str>,
         password: Option<&str>,
-        visitor: &Visitor,
-    ) -> Result<(Login, String), Refusal> {
-        let (user, difficulty) = visitor.port_options.split_difficulty(user);
+        info: &ConnectionInfo,
+    ) -> Result<(Login, String), RequestRejection> {
+        let (user, difficulty) = info.port_options.split_difficulty(user);
         let mut login = username::parse(user, worker, password)
-            .map_err(|(kind, problem)| Refusal::unauthorized(problem).of_kind(kind))?;
+            .map_err(|(kind, problem)| RequestRejection::unauthorized(problem).with_kind(kind))?;
         login.starting_difficulty = login.starting_difficulty.or(difficulty);
         let address = self.payees.canonical_payee(&login.address).map_err(|error| {
-            Refusal::unauthorized(format!("invalid address: {error}")).of_kind(RefusalKind::Address)
+            RequestRejection::unauthorized(format!("invalid address: {error}"))
+                .with_kind(RejectionKind::Address)
         })?;
         Ok((login, address))
     }
 
     /// Reads the worker's state from the ledger, and rejects the login for an invalid token or a
     /// ban.
-    fn look_up(&self, login: &Login, address: &str, visitor: &Visitor) -> Result<Known, Refusal> {
+    fn check_ledger(
+        &self,
+        login: &Login,
+        address: &str,
+        info: &ConnectionInfo,
+    ) -> Result<LedgerInfo, RequestRejection> {
         // Register before reading the ledger, so that a ban is either read there or applied to the
         // reputation later.
-        let source = source_of(visitor.remote.ip());
+        let source = source_of(info.remote.ip());
         let reputation = self.bans.reputations.of(address, &login.worker, source);
         let now_ms = self.bans.now_ms();
         let query = cluster::read(&*self.cluster, |state| {
@@ -249,12 +263,13 @@ impl Authorizer {
             Ok((
                 (view.settings()?, view.finalized_version()?.version),
                 (worker, former, referral),
-                view.gate(address)?,
+                view.token_policy(address)?,
                 view.tokens_changed_index()?,
-                ledger_bans::look_up(&view, &reputation, now_ms)?,
+                ledger_bans::find(&view, &reputation, now_ms)?,
             ))
         });
-        let unavailable = |message| Refusal::other(message).of_kind(RefusalKind::Unavailable);
+        let unavailable =
+            |message| RequestRejection::other(message).with_kind(RejectionKind::Unavailable);
         let ((settings, version), (worker, former, referral), gate, tokens_index, ban) = query
             .map_err(|error| {
                 let error = &error as &dyn std::error::Error;
@@ -264,46 +279,46 @@ impl Authorizer {
         let settings =
             settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
         if let Err(problem) = self.payees.check_payee(address, &settings.pool_address, version) {
-            return Err(Refusal::unauthorized(problem).of_kind(RefusalKind::Address));
+            return Err(RequestRejection::unauthorized(problem).with_kind(RejectionKind::Address));
         }
-        let pass = self.gatekeeper.admit(login, &gate, tokens_index)?;
-        if let Some(refusal) = self.bans.refusal(&reputation, ban) {
-            return Err(refusal);
+        let credentials = self.guard.admit(login, &gate, tokens_index)?;
+        if let Some(rejection) = self.bans.rejection(&reputation, ban) {
+            return Err(rejection);
         }
-        Ok(Known { settings, worker, former, referral, pass, reputation })
+        Ok(LedgerInfo { settings, worker, former, referral, credentials, reputation })
     }
 
-    fn start(
+    fn start_vardiff(
         &self,
         login: &Login,
         stored_difficulty: Option<u64>,
         port_options: &PortOptions,
     ) -> Vardiff {
-        let known = stored_difficulty.filter(|difficulty| *difficulty > 0);
+        let stored = stored_difficulty.filter(|difficulty| *difficulty > 0);
         let difficulty = login
             .fixed_difficulty
-            .or(known)
+            .or(stored)
             .or(login.starting_difficulty)
             .or(port_options.starting_difficulty)
             .unwrap_or(self.starting_difficulty);
-        Vardiff::new(self.aim, difficulty, login.fixed_difficulty.is_some(), Instant::now())
+        Vardiff::new(self.target, difficulty, login.fixed_difficulty.is_some(), Instant::now())
     }
 }
 
 /// Returns a remark if the requested difficulty is outside the pool's range.
-fn out_of_bounds(login: &Login, vardiff: &Vardiff) -> Option<String> {
-    let (wanted, given) = (login.fixed_difficulty?, vardiff.difficulty());
-    (wanted != given).then(|| {
+fn out_of_bounds_remark(login: &Login, vardiff: &Vardiff) -> Option<String> {
+    let (requested, granted) = (login.fixed_difficulty?, vardiff.difficulty());
+    (requested != granted).then(|| {
         format!(
-            "difficulty {wanted} is outside this pool's range; yours is fixed at the nearest \
-            value, {given}"
+            "difficulty {requested} is outside this pool's range; yours is fixed at the nearest \
+            value, {granted}"
         )
     })
 }
 
 /// Returns the remark for a miner that uses several workers on one connection.
-fn one_rig(other: &str, present: &Account) -> String {
-    let worker = &present.worker;
+fn one_worker_remark(other: &str, account: &Account) -> String {
+    let worker = &account.worker;
     format!(
         "one worker per connection: shares of \"{other}\" are credited to \"{worker}\"; connect \
          each rig separately to tell them apart"
@@ -312,15 +327,18 @@ fn one_rig(other: &str, present: &Account) -> String {
 
 /// If the miner names no scheme, the ledger applies the preferred or default one when it credits a
 /// share.
-fn choose_scheme(wanted: Option<Scheme>, settings: &Settings) -> Result<Scheme, Refusal> {
-    let Some(scheme) = wanted else {
+fn choose_scheme(
+    requested: Option<Scheme>,
+    settings: &Settings,
+) -> Result<Scheme, RequestRejection> {
+    let Some(scheme) = requested else {
         return Ok(Scheme::Unspecified);
     };
     if is_offered(settings, scheme) {
         return Ok(scheme);
     }
     let message = format!("this pool does not offer scheme {}", scheme_name(scheme));
-    Err(Refusal::unauthorized(message).of_kind(RefusalKind::Scheme))
+    Err(RequestRejection::unauthorized(message).with_kind(RejectionKind::Scheme))
 }
 
 #[cfg(test)]
@@ -328,7 +346,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_scheme_is_the_miners_choice_among_those_offered() {
+    fn miner_can_choose_only_an_offered_scheme() {
         let settings = Settings {
             pplns_offered: true,
             solo_offered: false,

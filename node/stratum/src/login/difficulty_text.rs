@@ -26,21 +26,22 @@ pub(crate) fn length(text: &str) -> usize {
     if !(1..=3).contains(&first.len()) || !first.bytes().all(|byte| byte.is_ascii_digit()) {
         return length;
     }
-    while let Some(mark) = text[length..].chars().next().filter(|mark| *mark != ';') {
-        let behind = &text[length + mark.len_utf8()..];
-        let next = &behind[..piece(behind)];
+    while let Some(separator) = text[length..].chars().next().filter(|separator| *separator != ';')
+    {
+        let after = &text[length + separator.len_utf8()..];
+        let next = &after[..piece(after)];
         let digits = next.bytes().take_while(u8::is_ascii_digit).count();
         let rest = &next[digits..];
         let is_unit = !rest.is_empty() && exponent_of(rest).is_some();
-        let goes_on = match digits {
-            0 => is_unit && mark != ',',
+        let continues = match digits {
+            0 => is_unit && separator != ',',
             3 => rest.is_empty() || rest.starts_with('.') || is_unit,
-            _ => is_unit && mark == ',',
+            _ => is_unit && separator == ',',
         };
-        if !goes_on {
+        if !continues {
             break;
         }
-        length += mark.len_utf8() + next.len();
+        length += separator.len_utf8() + next.len();
     }
     length
 }
@@ -64,12 +65,12 @@ fn exponent_of(unit: &str) -> Option<usize> {
 /// Returns the digits before and after the decimal separator. A comma followed by three digits
 /// separates thousands; a single dot never does.
 fn split(number: &str) -> Option<(String, &str)> {
-    let are_thousands = |number: &str, mark: char| {
-        let mut groups = number.split(mark);
+    let are_thousands = |number: &str, separator: char| {
+        let mut groups = number.split(separator);
         let first = groups.next().unwrap_or_default();
         (1..=3).contains(&first.len()) && groups.all(|group| group.len() == 3)
     };
-    let count = |mark: char| number.matches(mark).count();
+    let count = |separator: char| number.matches(separator).count();
     let last = number.rfind([',', '.']);
     let decimal = last.filter(|last| match (count(','), count('.')) {
         (0, 1) => true,
@@ -78,12 +79,12 @@ fn split(number: &str) -> Option<(String, &str)> {
         _ => number.matches(&number[*last..=*last]).count() == 1,
     });
     let (whole, decimals) = match decimal {
-        Some(place) => (&number[..place], &number[place + 1..]),
+        Some(index) => (&number[..index], &number[index + 1..]),
         None => (number, ""),
     };
-    let mark = if whole.contains(',') { ',' } else { '.' };
-    let is_whole = !whole.contains(mark) || are_thousands(whole, mark);
-    let digits = whole.replace(mark, "");
+    let separator = if whole.contains(',') { ',' } else { '.' };
+    let is_whole = !whole.contains(separator) || are_thousands(whole, separator);
+    let digits = whole.replace(separator, "");
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     (is_whole && is_number).then_some((digits, decimals))
 }
@@ -93,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_as_they_are_meant() {
+    fn common_number_formats_are_parsed() {
         for text in [
             "5000", "5,000", "5 000", "5'000", "5_000", "5k", "5K", "5 k", "5.0k", "5,0k", "5e3",
             "5E+3", "5000.9", "5000,9", "5,000.25", "5.000,25", "0.005M", "05000",
@@ -128,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_ends_where_something_else_begins() {
+    fn number_length_excludes_following_options() {
         for (text, number) in [
             ("5,000", "5,000"),
             ("5,000,x", "5,000"),

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_valid_code_of_a_new_address_in_an_upgraded_pool_reaches_the_shares() {
+    fn code_applies_only_if_valid_for_a_new_address_after_upgrade() {
         let read = |version, address, code| {
             Referral::read(&LedgerView::new(&pool(version)), address, code).unwrap()
         };

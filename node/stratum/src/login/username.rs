@@ -8,14 +8,14 @@
 //! is `ref=CODE` in the password, or `+ref=CODE` in the user name.
 
 use raftpool_ledger::command::Scheme;
-use raftpool_ledger::settings::scheme_of_name;
+use raftpool_ledger::settings::parse_scheme;
 use raftpool_ledger::tokens::{TOKEN_PREFIX, token_hash};
 use raftpool_ledger::view::scheme_name;
 
-use crate::dialect::refusal::RefusalKind;
+use crate::dialect::rejection::RejectionKind;
 use crate::login::difficulty_text;
 use crate::login::referral::code_of_option;
-use crate::login::worker_name::{CHARS_MAX, former_name, without_mail, worker_name};
+use crate::login::worker_name::{CHARS_MAX, former_name, strip_emails, worker_name};
 
 /// The worker name of a miner that specifies none.
 pub const DEFAULT_WORKER: &str = "default";
@@ -55,15 +55,15 @@ pub fn parse(
     user: &str,
     worker: Option<&str>,
     password: Option<&str>,
-) -> Result<Login, (RefusalKind, String)> {
+) -> Result<Login, (RejectionKind, String)> {
     let (scheme, user) = split_scheme(user);
-    let (address, behind) = split_user(user);
+    let (address, suffix) = split_user(user);
     let mut login = Login { address: address.to_owned(), scheme, ..Login::default() };
     if login.address.is_empty() {
         let problem = "the username must begin with your wallet address";
-        return Err((RefusalKind::Address, problem.to_owned()));
+        return Err((RejectionKind::Address, problem.to_owned()));
     }
-    let kept = without_mail(behind);
+    let kept = strip_emails(suffix);
     let suffixes = Suffixes::read(&kept, worker_name);
     for option in suffixes.options {
         if let Some(code) = code_of_option(option) {
@@ -74,24 +74,24 @@ pub fn parse(
         login.fixed_difficulty = difficulty.or(login.fixed_difficulty);
     }
     if let Some(password) = password {
-        login.read_password(password).map_err(|problem| (RefusalKind::Scheme, problem))?;
+        login.read_password(password).map_err(|problem| (RejectionKind::Scheme, problem))?;
     }
     let worker = worker.unwrap_or_default();
-    let former = Suffixes::read(behind, former_name).worker;
-    let written = suffixes.worker.unwrap_or(worker);
-    login.name(written);
-    if written.trim().is_empty() && former.is_some_and(|former| without_mail(former) != former) {
+    let former = Suffixes::read(suffix, former_name).worker;
+    let raw_name = suffixes.worker.unwrap_or(worker);
+    login.set_worker(raw_name);
+    if raw_name.trim().is_empty() && former.is_some_and(|former| strip_emails(former) != former) {
         // The name may be a real rig name, so tell its owner where to find the rig.
         login.remark(format!(
             "worker names that look like email addresses are hidden: this rig appears as \
              \"{DEFAULT_WORKER}\""
         ));
     }
-    login.remember(&former_name(former.unwrap_or(worker)));
+    login.set_former_worker(&former_name(former.unwrap_or(worker)));
     // Worker names are public.
     if login.worker.split(['.', ':', '@']).any(|part| part.starts_with(TOKEN_PREFIX)) {
         let problem = "a token cannot be used as a worker name: use it as the password";
-        return Err((RefusalKind::Login, problem.to_owned()));
+        return Err((RejectionKind::Login, problem.to_owned()));
     }
     Ok(login)
 }
@@ -99,7 +99,7 @@ pub fn parse(
 /// Splits off the scheme before an address, as in `solo:ADDRESS`, from the rest of the user name.
 pub fn split_scheme(user: &str) -> (Option<Scheme>, &str) {
     let prefixed = user.split_once(':').and_then(|(prefix, rest)| {
-        let scheme = scheme_of_name(prefix.trim())?;
+        let scheme = parse_scheme(prefix.trim())?;
         Some((Some(scheme), rest.trim_start()))
     });
     prefixed.unwrap_or((None, user.trim_start()))
@@ -135,16 +135,16 @@ impl<'a> Suffixes<'a> {
     /// `name_of` converts a part to a worker name, which may be empty.
     fn read(mut rest: &'a str, name_of: fn(&str) -> String) -> Self {
         let (mut worker, mut options) = (None, Vec::new());
-        while let Some(mark) = rest.chars().next() {
-            let body = &rest[mark.len_utf8()..];
+        while let Some(separator) = rest.chars().next() {
+            let body = &rest[separator.len_utf8()..];
             // A worker's name may contain dots and slashes; only a plus ends it.
-            let end = match mark {
+            let end = match separator {
                 '+' => body.find(['.', '/', '+']),
                 _ => body.find('+'),
             }
             .unwrap_or(body.len());
             let (part, next) = body.split_at(end);
-            if mark == '+' {
+            if separator == '+' {
                 options.push(part);
             } else if worker.is_none() && !name_of(part).is_empty() {
                 worker = Some(part);
@@ -163,18 +163,18 @@ impl Login {
     }
 
     /// Sets the worker name from the miner's raw input.
-    fn name(&mut self, written: &str) {
-        self.worker = worker_name(written);
+    fn set_worker(&mut self, raw_name: &str) {
+        self.worker = worker_name(raw_name);
         if self.worker.is_empty() {
             DEFAULT_WORKER.clone_into(&mut self.worker);
         }
-        let written = written.trim();
-        if !written.is_empty() && written != self.worker {
+        let raw_name = raw_name.trim();
+        if !raw_name.is_empty() && raw_name != self.worker {
             self.remark(format!("this rig appears as \"{}\"", self.worker));
         }
     }
 
-    fn remember(&mut self, former: &str) {
+    fn set_former_worker(&mut self, former: &str) {
         let former = if former.is_empty() { DEFAULT_WORKER } else { former };
         if former != self.worker {
             self.former_worker = Some(former.to_owned());
@@ -187,10 +187,10 @@ impl Login {
         let password = pairs.join("=");
         let mut rest = password.as_str();
         while !rest.is_empty() {
-            let end = rest.find(is_between_parts).unwrap_or(rest.len());
+            let end = rest.find(is_password_separator).unwrap_or(rest.len());
             let part = &rest[..end];
             let end = self.read_part(part, rest)?.unwrap_or(end);
-            rest = rest[end..].trim_start_matches(is_between_parts);
+            rest = rest[end..].trim_start_matches(is_password_separator);
         }
         Ok(())
     }
@@ -198,35 +198,35 @@ impl Login {
     /// Parses one part of a password. Returns its end in `rest` if that may differ from the end of
     /// `part`, because a number can contain commas and spaces.
     fn read_part(&mut self, part: &str, rest: &str) -> Result<Option<usize>, String> {
-        let place = part.find('=').or_else(|| {
+        let separator = part.find('=').or_else(|| {
             let colon = part.find(':')?;
-            Asked::of(&part[..colon]).map(|_| colon)
+            DifficultyOption::of(&part[..colon]).map(|_| colon)
         });
-        let Some(place) = place else {
+        let Some(separator) = separator else {
             if part.starts_with(TOKEN_PREFIX) {
                 self.token_hash = Some(token_hash(part));
-            } else if scheme_of_name(part) == Some(Scheme::Solo) {
+            } else if parse_scheme(part) == Some(Scheme::Solo) {
                 self.choose(Scheme::Solo)?;
             }
             return Ok(None);
         };
-        let (key, value) = (&part[..place], part[place + 1..].trim());
-        if let Some(asked) = Asked::of(key) {
-            let begin = place + 1;
+        let (key, value) = (&part[..separator], part[separator + 1..].trim());
+        if let Some(option) = DifficultyOption::of(key) {
+            let begin = separator + 1;
             let end = begin + difficulty_text::length(&rest[begin..]);
             let difficulty = self.read_difficulty(&rest[begin..end]);
-            match asked {
-                Asked::Fixed => {
+            match option {
+                DifficultyOption::Fixed => {
                     self.fixed_difficulty = self.fixed_difficulty.or(difficulty);
                 }
-                Asked::Starting => self.starting_difficulty = difficulty,
+                DifficultyOption::Starting => self.starting_difficulty = difficulty,
             }
             return Ok(Some(end));
         }
         match &*key.trim().to_ascii_lowercase() {
             "scheme" => self.choose(read_scheme(value)?)?,
             // Other pools use this key for further modes that are unrelated to the scheme.
-            "m" if scheme_of_name(value) == Some(Scheme::Solo) => self.choose(Scheme::Solo)?,
+            "m" if parse_scheme(value) == Some(Scheme::Solo) => self.choose(Scheme::Solo)?,
             "ref" => self.referral_code = code_of_option(part),
             "token" if !value.is_empty() => self.token_hash = Some(token_hash(value)),
             _ => {}
@@ -260,12 +260,12 @@ impl Login {
 }
 
 /// The kind of difficulty that a password option sets.
-enum Asked {
+enum DifficultyOption {
     Fixed,
     Starting,
 }
 
-impl Asked {
+impl DifficultyOption {
     fn of(key: &str) -> Option<Self> {
         match &*key.trim().to_ascii_lowercase() {
             "d" | "diff" | "difficulty" => Some(Self::Fixed),
@@ -277,16 +277,16 @@ impl Asked {
 
 /// Returns whether a password option with this key sets a difficulty.
 pub fn is_difficulty(key: &str) -> bool {
-    Asked::of(key).is_some()
+    DifficultyOption::of(key).is_some()
 }
 
 /// Returns whether `c` separates the parts of a password.
-pub fn is_between_parts(c: char) -> bool {
+pub fn is_password_separator(c: char) -> bool {
     c == ',' || c == ';' || c.is_whitespace()
 }
 
 fn read_scheme(text: &str) -> Result<Scheme, String> {
-    scheme_of_name(text).ok_or_else(|| {
+    parse_scheme(text).ok_or_else(|| {
         let shown = shorten(text);
         format!("unknown scheme `{shown}`: expected pplns, pps, fpps or solo")
     })
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn user_names_in_every_spelling() {
+    fn user_name_variants_are_parsed() {
         let is = |user: &str, worker: &str, difficulty: Option<u64>| {
             assert_eq!(
                 login(user, None, None),
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn worker_of_the_user_name_goes_before_the_parameter() {
+    fn worker_in_the_user_name_overrides_the_parameter() {
         assert_eq!(login("xel:abc.a", Some("b"), None).1, "a");
         assert_eq!(login("xel:abc", Some("b"), None).1, "b");
         assert_eq!(login("xel:abc", Some(" "), None).1, "default");
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn passwords() {
+    fn password_options_are_parsed() {
         let difficulty = |password| login("xel:abc", None, Some(password)).2;
         assert_eq!(difficulty("x"), None);
         assert_eq!(difficulty(""), None);
@@ -380,12 +380,12 @@ mod tests {
         assert_eq!(parsed.fixed_difficulty, None);
         assert_eq!(parsed.scheme, Some(Scheme::Solo));
         let (kind, error) = parse("xel:abc", None, Some("scheme=prop")).unwrap_err();
-        assert_eq!(kind, RefusalKind::Scheme);
+        assert_eq!(kind, RejectionKind::Scheme);
         assert!(error.contains("prop") && error.contains("fpps or solo"));
     }
 
     #[test]
-    fn what_is_taken_otherwise_than_written_is_remarked_on() {
+    fn adjusted_parameters_produce_remarks() {
         let remarks = |user: &str, password| parse(user, None, Some(password)).unwrap().remarks;
         for (user, password) in [
             ("xel:abc.rig1+5k", "x"),
@@ -395,7 +395,7 @@ mod tests {
         ] {
             assert_eq!(remarks(user, password), [""; 0], "{user} {password}");
         }
-        for (user, password, words) in [
+        for (user, password, expected) in [
             ("xel:abc+5x", "x", "\"5x\""),
             ("xel:abc", "d=many", "\"many\""),
             ("xel:abc", "d=99999999999999999999999", "999"),
@@ -404,23 +404,23 @@ mod tests {
             ("xel:abc.rig1/anna@mail.example", "x", ""),
         ] {
             let remarks = remarks(user, password).concat();
-            assert!(remarks.contains(words) && !remarks.contains('@'), "{remarks}");
+            assert!(remarks.contains(expected) && !remarks.contains('@'), "{remarks}");
         }
     }
 
     #[test]
-    fn a_worker_is_known_under_its_former_name() {
+    fn legacy_worker_name_is_kept_when_it_differs() {
         let former = |user| parse(user, None, None).unwrap().former_worker;
         for same in ["xel:abc", "xel:abc.rig1", "xel:abc.rig v1.1.0", "xel:abc+5"] {
             assert_eq!(former(same), None, "{same}");
         }
-        for (user, name) in [
+        for (user, set_worker) in [
             ("xel:abc.rig#5", "rig5"),
             ("xel:abc.Гараж", "default"),
             ("xel:abc.rig1/anna@mail.example", "rig1anna@mail.example"),
             ("xel:abc.rig@node1.farm", "rig@node1.farm"),
         ] {
-            assert_eq!(former(user).as_deref(), Some(name), "{user}");
+            assert_eq!(former(user).as_deref(), Some(set_worker), "{user}");
         }
     }
 
@@ -448,7 +448,7 @@ mod tests {
         let read = |user, password| {
             let login = parse(user, None, Some(password))?;
             assert_eq!((&*login.address, &*login.worker), ("xel:abc", "rig"));
-            Ok::<_, (RefusalKind, String)>(login.scheme)
+            Ok::<_, (RejectionKind, String)>(login.scheme)
         };
         for (user, password) in [
             ("solo:xel:abc.rig", "x"),
@@ -463,7 +463,7 @@ mod tests {
             assert_eq!(read("xel:abc.rig", password), Ok(None), "{password}");
         }
         let (kind, problem) = read("solo:xel:abc.rig", "scheme=pplns").unwrap_err();
-        assert!(kind == RefusalKind::Scheme && problem.contains("solo and pplns"));
+        assert!(kind == RejectionKind::Scheme && problem.contains("solo and pplns"));
     }
 
     #[test]
@@ -476,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn without_an_address() {
+    fn missing_address_is_rejected() {
         assert!(parse(".rig", None, None).is_err());
         assert!(parse("", None, None).is_err());
     }

@@ -7,16 +7,16 @@
 
 use std::borrow::Cow;
 
-use raftpool_ledger::text::{is_hidden, is_of_worker};
+use raftpool_ledger::text::{is_hidden, is_worker_char};
 
 pub(crate) use raftpool_ledger::text::WORKER_CHARS_MAX as CHARS_MAX;
 
 /// Maximum number of input characters that are read. Longer input was not typed by hand.
 const TEXT_CHARS_MAX: usize = 512;
 
-const MARK_CHARS: usize = 6;
+const SUFFIX_CHARS: usize = 6;
 /// Omits characters that are easily confused.
-const MARK_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
+const SUFFIX_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
 
 /// Separators between a rig name and an email address. A dot or a plus may also act as one.
 const SEPARATORS: &[char] = &['/', '\\', ',', ';', '|', ':', '#', '&', '?', '='];
@@ -27,31 +27,31 @@ const LOCAL_DOMAINS: [&str; 6] = ["local", "localdomain", "lan", "home", "intern
 ///
 /// A name that already has this form is unchanged. Whitespace, invisible characters and email
 /// addresses are removed. The result is empty if nothing else remains.
-pub fn worker_name(written: &str) -> String {
-    let seen = |c: &char| c.is_whitespace() || !is_hidden(*c);
-    let written: String = written.chars().take(TEXT_CHARS_MAX).filter(seen).collect();
+pub fn worker_name(raw: &str) -> String {
+    let is_visible = |c: &char| c.is_whitespace() || !is_hidden(*c);
+    let raw: String = raw.chars().take(TEXT_CHARS_MAX).filter(is_visible).collect();
     // Whitespace, which URLs encode as a plus, can precede an email address but also occur within
     // it, so strip addresses both before and after removing it.
     let is_blank = |c: char| c.is_whitespace() || c == '+';
-    let written = without_mail(&written).replace(is_blank, "");
-    let written = without_mail(&written);
-    let written = written.trim_matches(['/', '\\', ',', ';', '|']);
-    let name: String = written.chars().filter(is_allowed).collect();
-    if name.len() == written.len() && name.len() <= CHARS_MAX {
+    let raw = strip_emails(&raw).replace(is_blank, "");
+    let raw = strip_emails(&raw);
+    let raw = raw.trim_matches(['/', '\\', ',', ';', '|']);
+    let name: String = raw.chars().filter(is_allowed).collect();
+    if name.len() == raw.len() && name.len() <= CHARS_MAX {
         return name;
     }
-    let name = without_mail(&name);
-    let kept = &name[..name.len().min(CHARS_MAX - MARK_CHARS - 1)];
+    let name = strip_emails(&name);
+    let kept = &name[..name.len().min(CHARS_MAX - SUFFIX_CHARS - 1)];
     let kept = match kept.trim_end_matches(|c: char| !c.is_ascii_alphanumeric()) {
         "" => "rig",
         kept => kept,
     };
-    format!("{kept}-{}", mark_of(written))
+    format!("{kept}-{}", hash_suffix(raw))
 }
 
 /// Returns the legacy form of a name, without a hash suffix. Older workers are recorded under it.
-pub(crate) fn former_name(written: &str) -> String {
-    let allowed = written.trim().chars().filter(is_allowed);
+pub(crate) fn former_name(raw: &str) -> String {
+    let allowed = raw.trim().chars().filter(is_allowed);
     allowed.take(CHARS_MAX).collect()
 }
 
@@ -60,52 +60,52 @@ pub(crate) fn former_name(written: &str) -> String {
 ///
 /// Text that begins with a separator, as it does after the payout address, still does afterwards,
 /// unless the result is empty.
-pub(crate) fn without_mail(text: &str) -> Cow<'_, str> {
-    const SIGNS: [&str; 4] = ["@", "%40", "\u{ff20}", "\u{fe6b}"];
-    if !SIGNS.iter().any(|sign| text.contains(sign)) {
+pub(crate) fn strip_emails(text: &str) -> Cow<'_, str> {
+    const AT_SIGNS: [&str; 4] = ["@", "%40", "\u{ff20}", "\u{fe6b}"];
+    if !AT_SIGNS.iter().any(|sign| text.contains(sign)) {
         return text.into();
     }
     let mut rest: String = text.chars().take(TEXT_CHARS_MAX).collect();
-    for sign in &SIGNS[1..] {
-        rest = rest.replace(sign, SIGNS[0]);
+    for sign in &AT_SIGNS[1..] {
+        rest = rest.replace(sign, AT_SIGNS[0]);
     }
-    while let Some(mail) = rest.match_indices('@').find_map(|(at, _)| mail_around(&rest, at)) {
-        rest.replace_range(mail, "");
+    while let Some(email) = rest.match_indices('@').find_map(|(at, _)| email_range(&rest, at)) {
+        rest.replace_range(email, "");
     }
     rest.into()
 }
 
 /// Returns the range of the email address whose `@` is at `at`, including the preceding separator.
-fn mail_around(text: &str, at: usize) -> Option<std::ops::Range<usize>> {
-    let is_of_domain = |c: char| c.is_alphanumeric() || c == '-' || c == '.';
-    let behind = &text[at + 1..];
-    let domain = &behind[..behind.find(|c| !is_of_domain(c)).unwrap_or(behind.len())];
-    let (host, top) = domain.trim_end_matches('.').rsplit_once('.')?;
-    let is_word = top.chars().count() >= 2 && top.chars().all(char::is_alphabetic);
-    let is_top = is_word || top.starts_with("xn--");
-    if host.is_empty() || !is_top || LOCAL_DOMAINS.contains(&&*top.to_ascii_lowercase()) {
+fn email_range(text: &str, at: usize) -> Option<std::ops::Range<usize>> {
+    let is_domain_char = |c: char| c.is_alphanumeric() || c == '-' || c == '.';
+    let after = &text[at + 1..];
+    let domain = &after[..after.find(|c| !is_domain_char(c)).unwrap_or(after.len())];
+    let (host, tld) = domain.trim_end_matches('.').rsplit_once('.')?;
+    let is_alphabetic = tld.chars().count() >= 2 && tld.chars().all(char::is_alphabetic);
+    let is_tld = is_alphabetic || tld.starts_with("xn--");
+    if host.is_empty() || !is_tld || LOCAL_DOMAINS.contains(&&*tld.to_ascii_lowercase()) {
         return None;
     }
     let before = &text[..at];
     // A separator at the very start may be the one before the rig name.
-    let behind_name = |found: &usize| *found > 0;
+    let is_after_name = |found: &usize| *found > 0;
     let is_separator = |c: char| c.is_whitespace() || SEPARATORS.contains(&c);
-    let start = (before.rfind(is_separator).filter(behind_name))
-        .or_else(|| before.rfind('.').filter(behind_name))
-        .or_else(|| before.rfind('+').filter(behind_name))
+    let start = (before.rfind(is_separator).filter(is_after_name))
+        .or_else(|| before.rfind('.').filter(is_after_name))
+        .or_else(|| before.rfind('+').filter(is_after_name))
         .unwrap_or(0);
     Some(start..at + 1 + domain.len())
 }
 
 fn is_allowed(c: &char) -> bool {
-    is_of_worker(*c)
+    is_worker_char(*c)
 }
 
 /// Returns a 30-bit hash of a name, which is enough to distinguish one miner's rigs.
-fn mark_of(name: &str) -> String {
+fn hash_suffix(name: &str) -> String {
     let hash = blake3::hash(name.as_bytes());
-    let signs = hash.as_bytes().iter().take(MARK_CHARS);
-    signs.map(|byte| char::from(MARK_ALPHABET[usize::from(byte % 32)])).collect()
+    let bytes = hash.as_bytes().iter().take(SUFFIX_CHARS);
+    bytes.map(|byte| char::from(SUFFIX_ALPHABET[usize::from(byte % 32)])).collect()
 }
 
 #[cfg(test)]
@@ -115,13 +115,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_can_be_shown_are_their_own() {
+    fn valid_names_are_unchanged() {
         for name in ["rig1", "Rig.1-a_b:c", "root@rig1", "root@rig1.lan", "5", &"w".repeat(32)] {
             assert_eq!(worker_name(name), name);
             assert_eq!(former_name(name), name);
         }
         // Names that the official proxy uses, and names pasted from web pages.
-        for (written, name) in [
+        for (raw, name) in [
             ("rig v1.1.0", "rigv1.1.0"),
             ("rig+v1.1.0", "rigv1.1.0"),
             (" rig\t1 ", "rig1"),
@@ -131,12 +131,12 @@ mod tests {
             ("", ""),
             (" \u{202e}\u{2066} ", ""),
         ] {
-            assert_eq!(worker_name(written), name, "{written:?}");
+            assert_eq!(worker_name(raw), name, "{raw:?}");
         }
     }
 
     #[test]
-    fn different_rigs_stay_different() {
+    fn distinct_names_stay_distinct() {
         let long = "ip-10-0-0-1.eu-central-1.compute.internal";
         let names = [
             "Гараж",
@@ -156,9 +156,9 @@ mod tests {
             &long[1..],
             &long[..32],
         ];
-        let booked: HashSet<_> = names.iter().map(|name| worker_name(name)).collect();
-        assert_eq!(booked.len(), names.len(), "{booked:?}");
-        for name in booked {
+        let normalized: HashSet<_> = names.iter().map(|name| worker_name(name)).collect();
+        assert_eq!(normalized.len(), names.len(), "{normalized:?}");
+        for name in normalized {
             assert!((1..=CHARS_MAX).contains(&name.len()) && name.chars().all(|c| is_allowed(&c)));
             assert_eq!(worker_name(&name), name, "it can be said as it is shown");
         }
@@ -168,15 +168,15 @@ mod tests {
     }
 
     #[test]
-    fn a_mail_address_is_left_out_however_it_is_set_apart() {
+    fn email_address_is_removed_with_any_separator() {
         for separator in ["/", ".", ":", ",", ";", "|", "#", " ", "+", "\\", "&", "?", " / "] {
-            for mail in ["anna@mail.example", "anna%40mail.example", "anna\u{ff20}mail.co.example"]
+            for email in ["anna@mail.example", "anna%40mail.example", "anna\u{ff20}mail.co.example"]
             {
-                let written = format!("rig1{separator}{mail}");
-                assert_eq!(worker_name(&written), "rig1", "{written}");
+                let raw = format!("rig1{separator}{email}");
+                assert_eq!(worker_name(&raw), "rig1", "{raw}");
             }
         }
-        for (written, name) in [
+        for (raw, name) in [
             ("rig1/anna.b+x@mail.example", "rig1"),
             ("anna@mail.example/rig1", "rig1"),
             ("anna@mail.example", ""),
@@ -185,9 +185,9 @@ mod tests {
             ("a@mail.example b@mail.example", ""),
             ("rig1/анна@почта.рф", "rig1"),
         ] {
-            assert_eq!(worker_name(written), name, "{written}");
+            assert_eq!(worker_name(raw), name, "{raw}");
         }
-        for (behind_address, rest) in [
+        for (suffix, rest) in [
             (".rig1/anna@mail.example+5000", ".rig1+5000"),
             ("/rig1/anna@mail.example", "/rig1"),
             (".rig1.anna+x@mail.example", ".rig1"),
@@ -196,7 +196,7 @@ mod tests {
             (".anna@mail.example/rig1", "/rig1"),
             (".rig@home", ".rig@home"),
         ] {
-            assert_eq!(without_mail(behind_address), rest, "{behind_address}");
+            assert_eq!(strip_emails(suffix), rest, "{suffix}");
         }
     }
 }

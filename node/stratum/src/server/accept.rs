@@ -8,10 +8,10 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
 
-use crate::abuse::connection_limits::Place;
-use crate::client::Visitor;
-use crate::coin::Arrival;
-use crate::server::arrival::{Port, STOPPING, Unready};
+use crate::abuse::connection_limits::ConnectionPermit;
+use crate::client::ConnectionInfo;
+use crate::coin::IncomingConnection;
+use crate::server::handshake::{HandshakeError, Port, STOPPING};
 use crate::server::listener::Encryption;
 use crate::server::proxy_header;
 use crate::shared::Shared;
@@ -19,16 +19,16 @@ use crate::shared::Shared;
 /// Pause after a failed `accept`, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Timeout for sending the error to a rejected connection.
-const FAREWELL_TIMEOUT: Duration = Duration::from_secs(2);
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Accepts the connections of one listener.
 #[derive(Clone)]
-pub(super) struct Accept {
+pub(super) struct Acceptor {
     shared: Arc<Shared>,
     port: Arc<Port>,
 }
 
-impl Accept {
+impl Acceptor {
     pub(super) fn new(shared: Arc<Shared>, port: Port) -> Self {
         let port = Arc::new(port);
         Self { shared, port }
@@ -41,7 +41,7 @@ impl Accept {
                 accepted = listener.accept() => accepted,
             };
             match accepted {
-                Ok((stream, remote)) => self.take(stream, remote),
+                Ok((stream, remote)) => self.admit(stream, remote),
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_PAUSE).await;
@@ -50,7 +50,7 @@ impl Accept {
         }
     }
 
-    fn take(&self, stream: TcpStream, remote: SocketAddr) {
+    fn admit(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.shared.limits;
         // A proxy carries many miners. Each is counted once its own address is known.
         let admitted = match self.port.listener.is_proxy(remote.ip()) {
@@ -58,74 +58,76 @@ impl Accept {
             false => limits.admit_from(remote.ip()),
         };
         match admitted {
-            Ok(place) => {
-                self.shared.connections.spawn(self.clone().receive(stream, remote, place));
+            Ok(permit) => {
+                self.shared.connections.spawn(self.clone().receive(stream, remote, permit));
             }
-            Err(refused) => {
-                self.shared.count_refused(remote, refused);
-                self.send_away(stream, refused.message());
+            Err(rejection) => {
+                self.shared.count_rejected(remote, rejection);
+                self.reject(stream, rejection.message());
             }
         }
     }
 
     /// Sends the error to a rejected connection, over TLS if the rate limit allows a handshake.
-    fn send_away(&self, stream: TcpStream, message: String) {
+    fn reject(&self, stream: TcpStream, message: String) {
         let may_be_tls = self.port.listener.encryption != Encryption::Plain;
-        let Some(leave) = may_be_tls.then(|| self.shared.farewells.begin()).flatten() else {
-            return self.port.tell_at_once(&stream, &message);
+        let Some(permit) =
+            may_be_tls.then(|| self.shared.rejection_limiter.try_acquire()).flatten()
+        else {
+            return self.port.try_send_error(&stream, &message);
         };
         let port = self.port.clone();
         self.shared.connections.spawn(async move {
-            let told = port.send_away(stream, &message);
-            let _ = tokio::time::timeout(FAREWELL_TIMEOUT, told).await;
-            drop(leave);
+            let send = port.reject(stream, &message);
+            let _ = tokio::time::timeout(REJECTION_TIMEOUT, send).await;
+            drop(permit);
         });
     }
 
-    async fn receive(self, stream: TcpStream, socket: SocketAddr, mut place: Place) {
+    async fn receive(self, stream: TcpStream, socket: SocketAddr, mut permit: ConnectionPermit) {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(remote = %socket, %error, "cannot set TCP_NODELAY");
         }
-        let hello_until = Instant::now() + self.port.hello;
-        let ended = async {
+        let hello_until = Instant::now() + self.port.hello_timeout;
+        let interrupt = async {
             tokio::select! {
-                () = tokio::time::sleep_until(hello_until) => Unready::new("hello", self.shared.login_timed_out),
-                () = self.shared.drain.cancelled() => Unready::new("drained", STOPPING),
-                dismissed = place.ticket().dismissal.wait() => {
-                    Unready::new(dismissed.reason, &dismissed.message)
+                () = tokio::time::sleep_until(hello_until) => HandshakeError::new("hello", self.shared.login_timed_out),
+                () = self.shared.drain.cancelled() => HandshakeError::new("drained", STOPPING),
+                request = permit.ticket().disconnect.wait() => {
+                    HandshakeError::new(request.reason, &request.message)
                 }
             }
         };
-        let received = self.port.receive(stream, socket, ended).await;
-        let mut arrived = match received {
-            Ok(arrived) => arrived,
+        let received = self.port.receive(stream, socket, interrupt).await;
+        let mut established = match received {
+            Ok(established) => established,
             Err(rejected) => {
                 // Behind a proxy, the client's address is not known yet.
                 if !self.port.listener.is_proxy(socket.ip()) {
-                    self.shared.bans.note_garbage(socket.ip(), rejected.reason);
+                    self.shared.bans.record_malformed(socket.ip(), rejected.reason);
                 }
                 self.shared.count_disconnect(socket, rejected.reason);
-                return self.port.tell_rejected(rejected).await;
+                return self.port.send_rejection(rejected).await;
             }
         };
-        if let Err(refused) = place.claim(arrived.remote.ip()) {
-            self.shared.count_refused(arrived.remote, refused);
-            let farewell = self.port.handler.farewell(&refused.message());
-            let write = arrived.stream.write_all(&farewell);
-            let _ = tokio::time::timeout(FAREWELL_TIMEOUT, write).await;
+        if let Err(rejection) = permit.claim(established.remote.ip()) {
+            self.shared.count_rejected(established.remote, rejection);
+            let response = self.port.handler.encode_rejection(&rejection.message());
+            let write = established.stream.write_all(&response);
+            let _ = tokio::time::timeout(REJECTION_TIMEOUT, write).await;
             return;
         }
-        let protection = if arrived.is_encrypted { "tls" } else { "plain" };
-        self.shared.metrics.arrivals.of(protection).inc();
-        let visitor = Visitor {
-            remote: arrived.remote,
-            is_encrypted: arrived.is_encrypted,
+        let protection = if established.is_encrypted { "tls" } else { "plain" };
+        self.shared.metrics.handshakes.of(protection).inc();
+        let info = ConnectionInfo {
+            remote: established.remote,
+            is_encrypted: established.is_encrypted,
             port_options: self.port.port_options.clone(),
-            ticket: place.ticket().clone(),
+            ticket: permit.ticket().clone(),
         };
-        let arrival = Arrival { stream: arrived.stream, visitor, place, hello_until };
+        let incoming = IncomingConnection { stream: established.stream, info, permit, hello_until };
         // Spawn a new task, so that this one's memory is not held for the life of the connection.
-        let served = self.port.handler.clone().serve(arrival);
+        let served = self.port.handler.clone().serve(incoming);
         self.shared.connections.spawn(served);
     }
 }
@@ -134,7 +136,7 @@ impl Shared {
     /// Counts and logs a connection that closed before it was served.
     pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
         if let Some(problem) = proxy_header::problem_of(reason) {
-            self.gatekeeper.note_proxy(remote, problem);
+            self.guard.note_proxy(remote, problem);
         }
         self.metrics.disconnects.of(reason).inc();
         tracing::debug!(%remote, reason, "connection closed before its first message");

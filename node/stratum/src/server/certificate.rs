@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use raftpool_ledger::text::tidy_pem;
+use raftpool_ledger::text::normalize_pem;
 use tokio::time::MissedTickBehavior;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -56,19 +56,19 @@ pub enum CertificateError {
 pub struct ServerCertificate {
     certificate: PathBuf,
     key: PathBuf,
-    current: ArcSwap<Material>,
+    current: ArcSwap<LoadedCertificate>,
 }
 
 #[derive(Debug)]
-struct Material {
+struct LoadedCertificate {
     certified: Arc<CertifiedKey>,
     expires_at_ms: u64,
-    stamp: Stamp,
+    file_hashes: FileHashes,
 }
 
 /// Hashes of the files. Size and modification time would miss a replacement: a renewed certificate
 /// has the same length, and timestamps are coarse or fixed by deployment tools.
-type Stamp = [Option<u64>; 2];
+type FileHashes = [Option<u64>; 2];
 
 impl ServerCertificate {
     /// Reads a PEM certificate chain, leaf first, and its PEM key. Blocks the thread.
@@ -77,11 +77,11 @@ impl ServerCertificate {
     ///
     /// Fails if a file is missing or invalid, or if the key does not match the certificate.
     pub fn open(certificate: &Path, key: &Path) -> Result<Arc<Self>, CertificateError> {
-        let material = Material::read(certificate, key)?;
+        let loaded = LoadedCertificate::read(certificate, key)?;
         Ok(Arc::new(Self {
             certificate: certificate.into(),
             key: key.into(),
-            current: ArcSwap::from_pointee(material),
+            current: ArcSwap::from_pointee(loaded),
         }))
     }
 
@@ -96,32 +96,32 @@ impl ServerCertificate {
     ///
     /// Fails like [`ServerCertificate::open`], in which case the current certificate stays in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
-        if stamp(&self.certificate, &self.key) == self.current.load().stamp {
+        if file_hashes(&self.certificate, &self.key) == self.current.load().file_hashes {
             return Ok(false);
         }
-        let next = Material::read(&self.certificate, &self.key)?;
+        let next = LoadedCertificate::read(&self.certificate, &self.key)?;
         self.current.store(Arc::new(next));
         Ok(true)
     }
 
     /// Polls the files and reloads them on change. Never returns.
-    pub(crate) async fn follow(self: Arc<Self>) {
+    pub(crate) async fn watch(self: Arc<Self>) {
         let mut interval = tokio::time::interval(POLL_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut is_told = false;
+        let mut is_logged = false;
         loop {
             interval.tick().await;
             let certificate = self.clone();
             let reloading = tokio::task::spawn_blocking(move || certificate.reload());
             match reloading.await {
                 Ok(Ok(true)) => {
-                    is_told = false;
+                    is_logged = false;
                     let expires_at_ms = self.expires_at_ms();
                     tracing::info!(expires_at_ms, "loaded a new stratum certificate");
                 }
                 // Log only once: the files are replaced one at a time and will soon match again.
-                Ok(Err(error)) if !is_told => {
-                    is_told = true;
+                Ok(Err(error)) if !is_logged => {
+                    is_logged = true;
                     let error = &error as &dyn std::error::Error;
                     tracing::error!(error, "cannot load the new stratum certificate");
                 }
@@ -148,18 +148,18 @@ impl ResolvesServerCert for ServerCertificate {
     }
 }
 
-impl Material {
+impl LoadedCertificate {
     fn read(certificate: &Path, key: &Path) -> Result<Self, CertificateError> {
         // Hash the files before reading them, so that the next poll detects a change in between.
-        let stamp = stamp(certificate, key);
+        let stamp = file_hashes(certificate, key);
         let unusable = |path: &Path, what, problem: String| CertificateError::Unusable {
             path: path.into(),
             what,
             problem,
         };
-        let mut chain = read_chain(&tidy_pem(&read(certificate)?))
+        let mut chain = read_chain(&normalize_pem(&read(certificate)?))
             .map_err(|problem| unusable(certificate, "certificate", problem))?;
-        let signer = read_key(&tidy_pem(&read(key)?))
+        let signer = read_key(&normalize_pem(&read(key)?))
             .map_err(|problem| unusable(key, "private key", problem))?;
         let certify = |chain| {
             let certified = CertifiedKey::new(chain, signer.clone());
@@ -177,7 +177,7 @@ impl Material {
             key: key.into(),
             source,
         })?;
-        Ok(Self { certified: Arc::new(certified), expires_at_ms, stamp })
+        Ok(Self { certified: Arc::new(certified), expires_at_ms, file_hashes: stamp })
     }
 }
 
@@ -217,7 +217,7 @@ fn read(path: &Path) -> Result<Vec<u8>, CertificateError> {
     fs::read(path).map_err(|source| CertificateError::Read { path: path.into(), source })
 }
 
-fn stamp(certificate: &Path, key: &Path) -> Stamp {
+fn file_hashes(certificate: &Path, key: &Path) -> FileHashes {
     [certificate, key].map(|path| {
         let mut hasher = DefaultHasher::new();
         hasher.write(&fs::read(path).ok()?);
@@ -230,9 +230,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chain_is_read_whole_however_its_files_were_joined() {
-        let make = |name: &str| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
-        let (own, issuer) = (make("pool.example"), make("issuer.example"));
+    fn full_chain_is_read_regardless_of_concatenation_style() {
+        let generate = |name: &str| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
+        let (own, issuer) = (generate("pool.example"), generate("issuer.example"));
         let directory = tempfile::tempdir().unwrap();
         let [certificate, key] = ["pool.crt", "pool.key"].map(|it| directory.path().join(it));
         fs::write(&key, own.signing_key.serialize_pem()).unwrap();
@@ -243,9 +243,9 @@ mod tests {
             format!("{second}{first}"),
         ] {
             fs::write(&certificate, &text).unwrap();
-            let material = Material::read(&certificate, &key).unwrap();
-            let wanted = [own.cert.der().clone(), issuer.cert.der().clone()];
-            assert_eq!(material.certified.cert, wanted, "{text}");
+            let loaded = LoadedCertificate::read(&certificate, &key).unwrap();
+            let expected = [own.cert.der().clone(), issuer.cert.der().clone()];
+            assert_eq!(loaded.certified.cert, expected, "{text}");
         }
     }
 }

@@ -17,13 +17,13 @@ pub(crate) struct ConnectedWorkers(Mutex<HashMap<Arc<str>, Connections>>);
 
 impl ConnectedWorkers {
     /// Lists an authorized connection until the returned guard is dropped.
-    pub(crate) fn enter(self: &Arc<Self>, client: &Arc<Client>) -> Listed {
+    pub(crate) fn register(self: &Arc<Self>, client: &Arc<Client>) -> ListingGuard {
         if let Some(account) = client.account.get() {
             let mut connected_workers = self.0.lock();
             let of_address = connected_workers.entry(account.address.clone()).or_default();
             of_address.insert(client.id, client.clone());
         }
-        Listed { connected_workers: self.clone(), client: client.clone() }
+        ListingGuard { connected_workers: self.clone(), client: client.clone() }
     }
 
     /// Returns the connections of a miner, in connection order.
@@ -35,12 +35,12 @@ impl ConnectedWorkers {
 }
 
 /// Removes a connection from the index on drop.
-pub(crate) struct Listed {
+pub(crate) struct ListingGuard {
     connected_workers: Arc<ConnectedWorkers>,
     client: Arc<Client>,
 }
 
-impl Drop for Listed {
+impl Drop for ListingGuard {
     fn drop(&mut self) {
         let Some(account) = self.client.account.get() else {
             return;

@@ -2,8 +2,8 @@
 //!
 //! Reads and writes alternate, so a miner that stops reading is not read from either, and is
 //! disconnected after the write timeout without affecting others (guarantee P9, tested by
-//! `a_slow_reader_does_not_block_others`). Jobs come from a watch channel that holds only the
-//! newest one.
+//! `slow_reader_does_not_block_others`). Jobs come from a watch channel that holds only the newest
+//! one.
 
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -16,40 +16,40 @@ use tokio::time::{Instant, Sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::abuse::bans::BANNED;
-use crate::abuse::reputation::Banned;
-use crate::client::{Answer, Client};
+use crate::abuse::reputation::BanInfo;
+use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
 use crate::context::Context;
 use crate::dialect::{Dialect, Next};
-use crate::server::arrival::STOPPING;
-use crate::server::connected_workers::Listed;
+use crate::server::connected_workers::ListingGuard;
+use crate::server::handshake::STOPPING;
 
 /// The timeouts and intervals of a connection.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Times {
+pub(crate) struct Timeouts {
     idle: Duration,
     ping: Duration,
     write: Duration,
     drain: Duration,
     /// Minimum time between two requests on an unproven connection.
-    stranger: Duration,
+    unproven_interval: Duration,
 }
 
-impl Times {
+impl Timeouts {
     pub(crate) fn of(config: &StratumConfig) -> Self {
         Self {
             idle: Duration::from_millis(config.idle_timeout_ms),
             ping: Duration::from_millis(config.ping_interval_ms),
             write: Duration::from_millis(config.write_timeout_ms),
             drain: Duration::from_millis(config.drain_ms),
-            stranger: Duration::from_secs(1) / config.stranger_requests_per_second.max(1),
+            unproven_interval: Duration::from_secs(1) / config.unproven_requests_per_second.max(1),
         }
     }
 }
 
 /// The burst that an unproven connection may send, as a duration at its request rate.
-const STRANGER_BURST: Duration = Duration::from_secs(5);
+const UNPROVEN_BURST: Duration = Duration::from_secs(5);
 
 /// Number of share intervals without input that an honest miner practically never reaches.
 const IDLE_INTERVALS: u32 = 20;
@@ -59,12 +59,12 @@ pub(crate) const DRAINED_REASON: &str = "drained";
 
 /// An event that wakes the connection task.
 enum Event<I> {
-    Answer(Option<Answer>),
+    Response(Option<ShareResponse>),
     Input(I),
     Job,
     Timer,
     Drain,
-    Dismissed,
+    Disconnect,
     /// The worker was banned, by this node or another.
     Banned,
 }
@@ -74,13 +74,13 @@ pub(crate) struct Connection<C: Coin, D> {
     context: Arc<Context<C>>,
     client: Arc<Client>,
     dialect: D,
-    answers: mpsc::UnboundedReceiver<Answer>,
+    responses: mpsc::UnboundedReceiver<ShareResponse>,
     jobs: watch::Receiver<Option<Arc<C::Job>>>,
-    times: Times,
+    timeouts: Timeouts,
     /// `None` until the connection is authorized.
-    ban: Option<watch::Receiver<Option<Banned>>>,
+    ban: Option<watch::Receiver<Option<BanInfo>>>,
     /// `None` until the connection is ready.
-    in_workers: Option<(Counted, Listed)>,
+    worker_guards: Option<(GaugeGuard, ListingGuard)>,
     hello_until: Instant,
     last_input: Instant,
     /// Earliest time at which the next request is read.
@@ -94,24 +94,24 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         dialect: D,
         context: Arc<Context<C>>,
         client: Arc<Client>,
-        answers: mpsc::UnboundedReceiver<Answer>,
+        responses: mpsc::UnboundedReceiver<ShareResponse>,
         hello_until: Instant,
     ) -> Self {
         let now = Instant::now();
-        let times = context.shared.times;
+        let timeouts = context.shared.timeouts;
         Self {
             jobs: context.coin.subscribe(),
             dialect,
             context,
             client,
-            answers,
-            times,
+            responses,
+            timeouts,
             ban: None,
-            in_workers: None,
+            worker_guards: None,
             hello_until,
             last_input: now,
-            read_from: burst_ago(),
-            next_ping: now + times.ping,
+            read_from: burst_start(),
+            next_ping: now + timeouts.ping,
             next_vardiff: hello_until,
         }
     }
@@ -119,32 +119,32 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     /// Serves the connection until it closes, and returns the reason as a metric label.
     pub(crate) async fn serve(mut self, drain: CancellationToken) -> &'static str {
         let reason = self.run(&drain).await.err().unwrap_or(DRAINED_REASON);
-        let _ = tokio::time::timeout(self.times.write, self.dialect.close(reason)).await;
+        let _ = tokio::time::timeout(self.timeouts.write, self.dialect.close(reason)).await;
         reason
     }
 
     async fn run(&mut self, drain: &CancellationToken) -> Result<(), &'static str> {
         // In some protocols a miner is ready before it sends anything.
-        self.welcome_if_ready();
+        self.start_if_ready();
         self.flush().await?;
         // Reused across events, because recreating either future takes locks that all connections
         // share.
-        let mut end = pin!(end_of(self.client.clone(), drain.child_token()));
+        let mut end = pin!(wait_for_close(self.client.clone(), drain.child_token()));
         let mut timer = pin!(tokio::time::sleep_until(self.next_timer()));
         loop {
             let event = self.next_event(end.as_mut(), timer.as_mut()).await;
             let next = match event {
                 Event::Drain => return self.stop().await,
-                Event::Dismissed => return Err(self.dismiss().await),
-                Event::Answer(answer) => {
-                    self.take_answers(answer);
+                Event::Disconnect => return Err(self.disconnect().await),
+                Event::Response(response) => {
+                    self.write_responses(response);
                     Next::Continue
                 }
                 Event::Input(input) => {
                     self.last_input = Instant::now();
-                    let next = self.dialect.take(input, &self.context);
-                    self.pace();
-                    self.welcome_if_ready();
+                    let next = self.dialect.handle_input(input, &self.context);
+                    self.throttle();
+                    self.start_if_ready();
                     next
                 }
                 Event::Job => match self.send_job() {
@@ -176,13 +176,13 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         if timer.deadline() != due {
             timer.as_mut().reset(due);
         }
-        let put_off = Some(self.read_from).filter(|at| *at > self.last_input);
-        let read = read_from::<C, D>(put_off, &mut self.dialect);
+        let delayed_until = Some(self.read_from).filter(|at| *at > self.last_input);
+        let read = read_from::<C, D>(delayed_until, &mut self.dialect);
         tokio::select! {
             biased;
             event = end => event,
-            answer = self.answers.recv() => Event::Answer(answer),
-            () = ban_of(&mut self.ban) => Event::Banned,
+            response = self.responses.recv() => Event::Response(response),
+            () = wait_for_ban(&mut self.ban) => Event::Banned,
             changed = self.jobs.changed(), if is_ready => match changed {
                 Ok(()) => Event::Job,
                 Err(_) => Event::Drain,
@@ -194,31 +194,31 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
 
     /// Delays the next read if the connection has no accepted share or a bad reputation and sends
     /// too fast, because each request costs a response. Working miners are unaffected.
-    fn pace(&mut self) {
+    fn throttle(&mut self) {
         if self.client.is_proven() {
             return;
         }
-        self.read_from = self.read_from.max(burst_ago()) + self.times.stranger;
+        self.read_from = self.read_from.max(burst_start()) + self.timeouts.unproven_interval;
     }
 
-    fn welcome_if_ready(&mut self) {
-        if self.in_workers.is_none() && self.dialect.is_ready() {
+    fn start_if_ready(&mut self) {
+        if self.worker_guards.is_none() && self.dialect.is_ready() {
             let workers = &self.context.shared.metrics.workers;
-            let counted = Counted::new(workers.clone());
-            let listed = self.context.shared.connected_workers.enter(&self.client);
-            self.in_workers = Some((counted, listed));
+            let counted = GaugeGuard::new(workers.clone());
+            let listed = self.context.shared.connected_workers.register(&self.client);
+            self.worker_guards = Some((counted, listed));
             self.ban = self.client.reputation.get().map(|one| one.subscribe());
             self.next_vardiff = self.last_input;
             self.send_job();
         }
     }
 
-    fn take_answers(&mut self, first: Option<Answer>) {
+    fn write_responses(&mut self, first: Option<ShareResponse>) {
         let mut next = first;
-        while let Some(answer) = next {
+        while let Some(response) = next {
             self.client.in_flight.fetch_sub(1, Ordering::Relaxed);
-            self.dialect.answer(answer);
-            next = self.answers.try_recv().ok();
+            self.dialect.response(response);
+            next = self.responses.try_recv().ok();
         }
     }
 
@@ -244,7 +244,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     /// pings sends nothing between shares.
     fn idle_max(&self) -> Duration {
         let interval = self.context.shared.shortest_interval.get();
-        self.times.idle.max(interval * IDLE_INTERVALS)
+        self.timeouts.idle.max(interval * IDLE_INTERVALS)
     }
 
     fn next_timer(&self) -> Instant {
@@ -259,27 +259,28 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     fn timer(&mut self) -> Next {
         let now = Instant::now();
         if now >= self.last_input + self.idle_max() {
-            let silence_s = self.idle_max().as_secs_f64();
-            let message = format!("no data received from the miner for {silence_s} s");
-            self.dialect.last_word(&message);
+            let idle_s = self.idle_max().as_secs_f64();
+            let message = format!("no data received from the miner for {idle_s} s");
+            self.dialect.close_message(&message);
             return Next::Close("idle");
         }
         if !self.dialect.is_ready() {
             if now >= self.hello_until {
-                self.dialect.last_word(C::LOGIN_TIMED_OUT);
+                self.dialect.close_message(C::LOGIN_TIMED_OUT);
                 return Next::Close("hello");
             }
             return Next::Continue;
         }
         if now >= self.next_ping {
-            self.next_ping = now + self.times.ping;
+            self.next_ping = now + self.timeouts.ping;
             self.dialect.ping();
         }
         if now >= self.next_vardiff {
             let mut vardiff = self.client.vardiff.lock();
             let has_changed = vardiff.as_mut().is_some_and(|vardiff| vardiff.tick(now));
-            self.next_vardiff =
-                vardiff.as_ref().map_or(now + self.times.ping, |vardiff| vardiff.next_look(now));
+            self.next_vardiff = vardiff
+                .as_ref()
+                .map_or(now + self.timeouts.ping, |vardiff| vardiff.next_check(now));
             drop(vardiff);
             if has_changed {
                 self.context.shared.reports.note_difficulty(&self.client);
@@ -289,7 +290,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 
     async fn flush(&mut self) -> Result<(), &'static str> {
-        match tokio::time::timeout(self.times.write, self.dialect.flush()).await {
+        match tokio::time::timeout(self.timeouts.write, self.dialect.flush()).await {
             Err(_) => Err("slow"),
             Ok(Err(_)) => Err("client"),
             Ok(Ok(())) => Ok(()),
@@ -297,17 +298,17 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 
     /// Responds to pending shares, sends the close message and returns the disconnect reason.
-    async fn dismiss(&mut self) -> &'static str {
+    async fn disconnect(&mut self) -> &'static str {
         let client = self.client.clone();
-        let dismissed = client.dismissal().wait().await;
+        let request = client.disconnect_signal().wait().await;
         if self.drain().await.is_ok() {
-            if dismissed.reason == DRAINED_REASON {
+            if request.reason == DRAINED_REASON {
                 self.dialect.redirect(&self.context);
             }
-            self.dialect.last_word(&dismissed.message);
+            self.dialect.close_message(&request.message);
             let _ = self.flush().await;
         }
-        dismissed.reason
+        request.reason
     }
 
     /// Responds to pending shares, including the one that caused the ban, and sends the ban
@@ -317,7 +318,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         let banned = self.ban.as_ref().and_then(|ban| ban.borrow().clone());
         if let (Some(banned), Some(reputation)) = (banned, self.client.reputation.get()) {
             let bans = &self.context.shared.bans;
-            self.dialect.last_word(&bans.sentence(reputation, &banned));
+            self.dialect.close_message(&bans.ban_message(reputation, &banned));
             self.flush().await?;
         }
         Err(BANNED)
@@ -327,16 +328,16 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     async fn stop(&mut self) -> Result<(), &'static str> {
         self.drain().await?;
         self.dialect.redirect(&self.context);
-        self.dialect.last_word(STOPPING);
+        self.dialect.close_message(STOPPING);
         self.flush().await
     }
 
     /// Stops reading and responds to pending shares.
     async fn drain(&mut self) -> Result<(), &'static str> {
-        let until = Instant::now() + self.times.drain;
+        let until = Instant::now() + self.timeouts.drain;
         while self.client.shares_in_flight() > 0 {
-            match tokio::time::timeout_at(until, self.answers.recv()).await {
-                Ok(answer) => self.take_answers(answer),
+            match tokio::time::timeout_at(until, self.responses.recv()).await {
+                Ok(response) => self.write_responses(response),
                 Err(_) => break,
             }
             self.flush().await?;
@@ -346,16 +347,16 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
 }
 
 /// Increments a gauge until it is dropped, even if its task panics.
-struct Counted(IntGauge);
+struct GaugeGuard(IntGauge);
 
-impl Counted {
+impl GaugeGuard {
     fn new(gauge: IntGauge) -> Self {
         gauge.inc();
         Self(gauge)
     }
 }
 
-impl Drop for Counted {
+impl Drop for GaugeGuard {
     fn drop(&mut self) {
         self.0.dec();
     }
@@ -363,10 +364,10 @@ impl Drop for Counted {
 
 /// Returns the earliest time from which an unproven connection's requests are counted. It is in the
 /// past, so that reads are delayed only after the burst is used up.
-fn burst_ago() -> Instant {
+fn burst_start() -> Instant {
     let now = Instant::now();
     // The subtraction can underflow right after the machine boots.
-    now.checked_sub(STRANGER_BURST).unwrap_or(now)
+    now.checked_sub(UNPROVEN_BURST).unwrap_or(now)
 }
 
 /// Reads the next input, but not before `at`. Cancel safe.
@@ -381,16 +382,16 @@ async fn read_from<C: Coin, D: Dialect<C>>(at: Option<Instant>, dialect: &mut D)
 }
 
 /// Waits for a shutdown or a disconnect request.
-async fn end_of<I>(client: Arc<Client>, drain: CancellationToken) -> Event<I> {
+async fn wait_for_close<I>(client: Arc<Client>, drain: CancellationToken) -> Event<I> {
     tokio::select! {
         biased;
         () = drain.cancelled() => Event::Drain,
-        _ = client.dismissal().wait() => Event::Dismissed,
+        _ = client.disconnect_signal().wait() => Event::Disconnect,
     }
 }
 
 /// Waits until the connection's worker is banned.
-async fn ban_of(ban: &mut Option<watch::Receiver<Option<Banned>>>) {
+async fn wait_for_ban(ban: &mut Option<watch::Receiver<Option<BanInfo>>>) {
     if let Some(ban) = ban
         && ban.wait_for(Option::is_some).await.is_ok()
     {

@@ -50,7 +50,7 @@ impl fmt::Debug for Protocol {
 pub struct Listener {
     /// The address to bind; port 0 selects a free port.
     pub address: SocketAddr,
-    pub speaks: Protocol,
+    pub protocol: Protocol,
     /// Any value other than `Plain` requires a certificate.
     pub encryption: Encryption,
     /// Networks of trusted proxies. Connections from them must begin with a PROXY protocol v2
@@ -69,7 +69,7 @@ impl Listener {
     pub fn plain(address: SocketAddr) -> Self {
         Self {
             address,
-            speaks: Protocol::STRATUM,
+            protocol: Protocol::STRATUM,
             encryption: Encryption::Plain,
             proxied_from: Vec::new(),
             starting_difficulty: None,

@@ -22,7 +22,7 @@ const VERSION_2_LINE: &[u8] = b"\0";
 
 /// A configuration mismatch between a proxy and a listener.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Problem {
+pub(crate) struct ProxyProblem {
     /// The metric label of the disconnect.
     pub(crate) reason: &'static str,
     /// The error message for the miner behind the proxy.
@@ -31,26 +31,26 @@ pub(crate) struct Problem {
     pub(crate) to_operator: &'static str,
 }
 
-const MISSING: Problem = Problem {
+const MISSING: ProxyProblem = ProxyProblem {
     reason: "no_proxy_header",
     to_miner: "this address is configured as a proxy and must send a PROXY protocol v2 header \
         first",
     to_operator: "a proxy listed in `proxied_from` sent no PROXY protocol header: configure it to \
         send version 2 (HAProxy: send-proxy-v2), or remove it from `proxied_from`",
 };
-const OLD: Problem = Problem {
+const OLD: ProxyProblem = ProxyProblem {
     reason: "proxy_header_v1",
     to_miner: "the proxy sent a PROXY protocol version 1 header, but this port requires version 2",
     to_operator: "a proxy sent a PROXY protocol version 1 header: configure it to send version 2 \
         (HAProxy: send-proxy-v2 instead of send-proxy)",
 };
-const UNREADABLE: Problem = Problem {
+const UNREADABLE: ProxyProblem = ProxyProblem {
     reason: "proxy_header",
     to_miner: "invalid PROXY protocol v2 header",
     to_operator: "a proxy sent an invalid PROXY protocol v2 header",
 };
 /// A header from an address that is not a trusted proxy.
-pub(crate) const UNLISTED: Problem = Problem {
+pub(crate) const UNLISTED: ProxyProblem = ProxyProblem {
     reason: "unlisted_proxy",
     to_miner: "received a PROXY protocol header from an address that is not configured as a proxy \
         for this port",
@@ -59,14 +59,14 @@ pub(crate) const UNLISTED: Problem = Problem {
 };
 
 /// Returns the problem that corresponds to a disconnect reason, if any.
-pub(crate) fn problem_of(reason: &str) -> Option<&'static Problem> {
-    const ALL: [&Problem; 4] = [&MISSING, &OLD, &UNREADABLE, &UNLISTED];
+pub(crate) fn problem_of(reason: &str) -> Option<&'static ProxyProblem> {
+    const ALL: [&ProxyProblem; 4] = [&MISSING, &OLD, &UNREADABLE, &UNLISTED];
     ALL.into_iter().find(|problem| problem.reason == reason)
 }
 
 /// Returns whether a connection's first bytes or first line belong to a PROXY header.
-pub(crate) fn is_header(begin: &[u8]) -> bool {
-    begin.starts_with(VERSION_1) || begin.starts_with(PROTOCOL_PREFIX) || begin == VERSION_2_LINE
+pub(crate) fn is_header(prefix: &[u8]) -> bool {
+    prefix.starts_with(VERSION_1) || prefix.starts_with(PROTOCOL_PREFIX) || prefix == VERSION_2_LINE
 }
 
 /// Reads the header and nothing after it. Returns `None` for the proxy's own connections, such as
@@ -89,11 +89,11 @@ pub(crate) async fn read(
     header.resize(PREFIX_BYTES + rest, 0);
     let read = stream.read_exact(&mut header[PREFIX_BYTES..]).await;
     read.map_err(|_| "client")?;
-    proxied(&header)
+    source_address(&header)
 }
 
 /// Returns the client address in a complete header.
-fn proxied(header: &[u8]) -> Result<Option<SocketAddr>, &'static str> {
+fn source_address(header: &[u8]) -> Result<Option<SocketAddr>, &'static str> {
     let header = Header::try_from(header).map_err(|_| UNREADABLE.reason)?;
     Ok(match (header.command, header.addresses) {
         (Command::Local, _) => None,
@@ -114,38 +114,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_header_names_the_miner_or_nobody_and_never_panics() {
+    fn parser_returns_the_source_address_and_never_panics() {
         let addresses = IPv4::new([203, 0, 113, 7], [127, 0, 0, 1], 4_444, 5_077);
         let header =
             Builder::with_addresses(Version::Two | Command::Proxy, Protocol::Stream, addresses);
         let header = header.build().unwrap();
         let client: SocketAddr = ([203, 0, 113, 7], 4_444).into();
-        assert_eq!(proxied(&header), Ok(Some(client)));
+        assert_eq!(source_address(&header), Ok(Some(client)));
 
         let mut local = header.clone();
         local[12] = 0x20;
-        assert_eq!(proxied(&local), Ok(None));
+        assert_eq!(source_address(&local), Ok(None));
         for length in 0..header.len() {
-            assert!(proxied(&header[..length]).is_err(), "cut to {length}");
+            assert!(source_address(&header[..length]).is_err(), "cut to {length}");
         }
         for position in 0..header.len() {
             for value in 0..=u8::MAX {
-                let mut spoiled = header.clone();
-                spoiled[position] = value;
-                let _ = proxied(&spoiled);
+                let mut corrupted = header.clone();
+                corrupted[position] = value;
+                let _ = source_address(&corrupted);
             }
         }
     }
 
     #[test]
-    fn a_header_is_known_by_its_first_bytes_or_its_first_line() {
+    fn header_is_detected_by_its_first_bytes_or_first_line() {
         let header = b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c";
         let mut lines = header.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
         let first = lines.find(|line| !line.is_empty()).unwrap();
         assert!(is_header(header) && is_header(first));
         assert!(is_header(b"PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077"));
-        for none in [&b""[..], b"{\"id\":1}", b"shake~{}", b"PROXYING", b"\0\0", b"GET /"] {
-            assert!(!is_header(none), "{none:?}");
+        for other in [&b""[..], b"{\"id\":1}", b"shake~{}", b"PROXYING", b"\0\0", b"GET /"] {
+            assert!(!is_header(other), "{other:?}");
         }
     }
 }

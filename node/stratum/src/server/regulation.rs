@@ -38,8 +38,8 @@ impl Regulation {
 
     pub(super) async fn run(mut self, drain: CancellationToken) {
         let mut last = Instant::now();
-        let shown = self.shared.metrics.load.share_interval.clone();
-        shown.set(self.target.as_secs_f64());
+        let gauge = self.shared.metrics.load.share_interval.clone();
+        gauge.set(self.target.as_secs_f64());
         while drain.run_until_cancelled(sleep(TICK)).await.is_some() {
             let now = Instant::now();
             let passed_s = (now - std::mem::replace(&mut last, now)).as_secs_f64();
@@ -48,7 +48,7 @@ impl Regulation {
             if interval != self.shared.shortest_interval.get() {
                 tracing::info!(?interval, "minimum share interval changed");
                 self.shared.shortest_interval.set(interval);
-                shown.set(interval.max(self.target).as_secs_f64());
+                gauge.set(interval.max(self.target).as_secs_f64());
             }
         }
     }

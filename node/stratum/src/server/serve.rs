@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use crate::abuse::connection_limits::{Place, Refused};
-use crate::client::{Client, Visitor};
-use crate::coin::{Arrival, Coin};
+use crate::abuse::connection_limits::{ConnectionPermit, ConnectionRejection};
+use crate::client::{Client, ConnectionInfo};
+use crate::coin::{Coin, IncomingConnection};
 use crate::context::Context;
 use crate::dialect::Dialect;
 use crate::dialect::lines::{LineSession, Lines};
@@ -19,12 +19,12 @@ const PANICKED: &str = "panic";
 
 impl Shared {
     /// Counts and logs a rejected connection.
-    pub(crate) fn count_refused(&self, remote: SocketAddr, refused: Refused) {
-        self.metrics.connections_refused.of(refused.label()).inc();
-        if matches!(refused, Refused::Banned { .. }) {
-            self.metrics.abuse.banned_refusals.of("ip").inc();
+    pub(crate) fn count_rejected(&self, remote: SocketAddr, rejection: ConnectionRejection) {
+        self.metrics.connections_rejected.of(rejection.label()).inc();
+        if matches!(rejection, ConnectionRejection::Banned { .. }) {
+            self.metrics.abuse.banned_rejections.of("ip").inc();
         }
-        tracing::debug!(%remote, reason = refused.label(), "connection rejected");
+        tracing::debug!(%remote, reason = rejection.label(), "connection rejected");
     }
 }
 
@@ -32,69 +32,69 @@ impl<C: Coin> Context<C> {
     /// Serves a connection of a line protocol until it closes; `open` creates its session.
     pub async fn serve_lines(
         self: Arc<Self>,
-        arrival: Arrival,
+        incoming: IncomingConnection,
         open: fn(Arc<Client>, &Self) -> Box<dyn LineSession<C>>,
     ) {
-        let Arrival { stream, visitor, place, hello_until } = arrival;
+        let IncomingConnection { stream, info, permit, hello_until } = incoming;
         let context = self.clone();
         let lines = move |client: &Arc<Client>| {
             let session = open(client.clone(), &context);
             Lines::new(stream, client.clone(), session, context.shared.line_bytes_max)
         };
-        self.serve(visitor, place, hello_until, lines).await;
+        self.serve(info, permit, hello_until, lines).await;
     }
 
     /// Serves a connection until it closes; `open` creates its dialect. The miner must log in by
     /// `hello_until`.
     pub async fn serve<D: Dialect<C>>(
         self: Arc<Self>,
-        visitor: Visitor,
-        place: Place,
+        info: ConnectionInfo,
+        permit: ConnectionPermit,
         hello_until: Instant,
         open: impl FnOnce(&Arc<Client>) -> D,
     ) {
         let (shared, number) = (&self.shared, self.unique_number());
-        tracing::debug!(connection = number, remote = %visitor.remote, "connected");
+        tracing::debug!(connection = number, remote = %info.remote, "connected");
         shared.metrics.connections.inc();
-        let remote = visitor.remote;
-        let (client, answers) = Client::new(number, visitor, shared.clock.now_ms());
+        let remote = info.remote;
+        let (client, responses) = Client::new(number, info, shared.clock.now_ms());
         shared.clients.lock().insert(number, client.clone());
         // The guard cleans up the connection's state even if the task panics.
-        let mut guard = Registered {
+        let mut guard = ConnectionGuard {
             shared: shared.clone(),
             client: client.clone(),
             reason: PANICKED,
-            _place: place,
+            _permit: permit,
         };
         let dialect = open(&client);
-        let connection = Connection::new(dialect, self.clone(), client, answers, hello_until);
+        let connection = Connection::new(dialect, self.clone(), client, responses, hello_until);
         guard.reason = connection.serve(shared.drain.clone()).await;
         if guard.client.account.get().is_none() {
-            shared.bans.note_garbage(remote.ip(), guard.reason);
+            shared.bans.record_malformed(remote.ip(), guard.reason);
         }
     }
 }
 
-struct Registered {
+struct ConnectionGuard {
     shared: Arc<Shared>,
     client: Arc<Client>,
     /// The metric label of the disconnect.
     reason: &'static str,
-    _place: Place,
+    _permit: ConnectionPermit,
 }
 
-impl Drop for Registered {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         let (shared, client, reason) = (&self.shared, &self.client, self.reason);
         shared.clients.lock().remove(&client.id);
-        shared.bans.note_left(client);
+        shared.bans.record_disconnect(client);
         shared.metrics.connections.dec();
         shared.metrics.disconnects.of(reason).inc();
         if reason == PANICKED {
-            tracing::error!(connection = client.id, remote = %client.visitor.remote, "a connection \
+            tracing::error!(connection = client.id, remote = %client.info.remote, "a connection \
                 task panicked");
         } else {
-            tracing::debug!(connection = client.id, remote = %client.visitor.remote, reason, "disconnected");
+            tracing::debug!(connection = client.id, remote = %client.info.remote, reason, "disconnected");
         }
     }
 }
@@ -104,7 +104,7 @@ mod tests {
     use std::io;
 
     use super::*;
-    use crate::client::Answer;
+    use crate::client::ShareResponse;
     use crate::dialect::Next;
     use crate::testing::{self, TestCoin, TestJob};
 
@@ -118,13 +118,13 @@ mod tests {
             true
         }
         async fn read(&mut self) {}
-        fn take(&mut self, (): (), _: &Context<TestCoin>) -> Next {
+        fn handle_input(&mut self, (): (), _: &Context<TestCoin>) -> Next {
             panic!("made to panic by the test");
         }
-        fn answer(&mut self, _: Answer) {}
+        fn response(&mut self, _: ShareResponse) {}
         fn job(&mut self, _: &Arc<TestJob>, _: &Context<TestCoin>) {}
         fn ping(&mut self) {}
-        fn last_word(&mut self, _: &str) {}
+        fn close_message(&mut self, _: &str) {}
         async fn flush(&mut self) -> io::Result<()> {
             Ok(())
         }
@@ -132,10 +132,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_whose_task_panics_leaves_nothing_behind() {
+    async fn panicking_connection_task_is_cleaned_up() {
         let (_server, context) = testing::server().await;
-        let (visitor, place) = context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
-        let served = context.clone().serve(visitor, place, Instant::now(), |_| Broken);
+        let (info, permit) = context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
+        let served = context.clone().serve(info, permit, Instant::now(), |_| Broken);
         assert!(tokio::spawn(served).await.unwrap_err().is_panic());
         let metrics = &context.shared.metrics;
         assert_eq!((metrics.workers.get(), metrics.connections.get()), (0, 0));

@@ -13,34 +13,34 @@ use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::accept::Accept;
-use super::arrival::Port;
-use super::connection::Times;
-use super::farewells::Farewells;
+use super::accept::Acceptor;
+use super::connection::Timeouts;
+use super::handshake::Port;
 use super::listener::Listener;
 use super::regulation::Regulation;
+use super::rejection_limiter::RejectionLimiter;
 use super::{StratumServer, tokens, upkeep};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
-use crate::abuse::newcomers::Newcomers;
-use crate::abuse::shedding::Shedding;
+use crate::abuse::new_workers::NewWorkers;
+use crate::abuse::shedding::LoadShedder;
 use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
 use crate::difficulty::load::ShortestInterval;
-use crate::difficulty::vardiff::Aim;
+use crate::difficulty::vardiff::VardiffTarget;
 use crate::error::StratumError;
 use crate::login::authorize::Authorizer;
-use crate::login::gatekeeper::Gatekeeper;
+use crate::login::guard::LoginGuard;
 use crate::metrics::Metrics;
-use crate::share::answers::Answers;
 use crate::share::blocks::FoundBlocks;
-use crate::share::credit::{Batcher, Limits};
+use crate::share::credit::{BatchLimits, Batcher};
 use crate::share::proposer::Proposer;
 use crate::share::reports::Reports;
-use crate::share::verify::{Bounds, Task, Validator, Verifier, Verify};
+use crate::share::responder::Responder;
+use crate::share::verify::{QueueLimits, Task, Validator, Verifier, VerifyFactory};
 use crate::shared::Shared;
 
 /// Uniquely identifies this process among all past and present processes of the cluster.
@@ -67,7 +67,7 @@ impl NodeIdentity {
 }
 
 /// The coin-independent dependencies of the server.
-pub struct StratumParts {
+pub struct StratumDeps {
     /// The cluster handle of the server's coin, for recording shares and blocks and looking up
     /// workers.
     pub cluster: Arc<dyn Cluster>,
@@ -87,32 +87,32 @@ impl StratumServer {
     /// created.
     pub async fn start<C: Coin>(
         config: StratumConfig,
-        parts: StratumParts,
+        deps: StratumDeps,
         coin: Arc<C>,
     ) -> Result<Self, StratumError> {
         config.check()?;
         let listeners = listen(&config.listeners).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
         let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
-        let (context, batcher, ban_proposer) = build(&config, &parts, coin, blocks.clone())?;
+        let (context, batcher, ban_proposer) = build(&config, &deps, coin, blocks.clone())?;
         let ports = open_ports(&config, &context)?;
         let jobs = context.coin.run(stop.clone());
 
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
         for ((listener, address), port) in listeners.into_iter().zip(ports) {
-            let Listener { speaks, encryption, .. } = port.listener;
-            tracing::info!(%address, ?speaks, ?encryption, "listening for miners");
-            let accept = Accept::new(shared.clone(), port);
-            connections.spawn(accept.run(listener));
+            let Listener { protocol, encryption, .. } = port.listener;
+            tracing::info!(%address, speaks = ?protocol, ?encryption, "listening for miners");
+            let acceptor = Acceptor::new(shared.clone(), port);
+            connections.spawn(acceptor.run(listener));
         }
-        connections.spawn(upkeep::forget_idle(shared.clone(), drain.clone()));
+        connections.spawn(upkeep::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
         connections.spawn(tokens::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
             let metrics = shared.metrics.clone();
-            tokio::spawn(upkeep::follow_certificate(certificate, metrics))
+            tokio::spawn(upkeep::watch_certificate(certificate, metrics))
         });
         Ok(Self {
             shared,
@@ -129,9 +129,9 @@ impl StratumServer {
     }
 }
 
-async fn listen(wanted: &[Listener]) -> Result<Vec<(TcpListener, SocketAddr)>, StratumError> {
-    let mut listeners = Vec::with_capacity(wanted.len());
-    for address in wanted.iter().map(|listener| listener.address) {
+async fn listen(configured: &[Listener]) -> Result<Vec<(TcpListener, SocketAddr)>, StratumError> {
+    let mut listeners = Vec::with_capacity(configured.len());
+    for address in configured.iter().map(|listener| listener.address) {
         let failed = |source| StratumError::Listen { address, source };
         let listener = TcpListener::bind(address).await.map_err(failed)?;
         let bound = listener.local_addr().map_err(failed)?;
@@ -148,16 +148,17 @@ fn open_ports<C: Coin>(
     let tls = tls.map(|certificate| certificate.server_config());
     let tls = tls.transpose().map_err(StratumError::Tls)?;
     let port = |listener: &Listener| {
-        let Listener { address, speaks, .. } = listener;
-        let handler = C::handler(context, *speaks).ok_or_else(|| StratumError::InvalidConfig {
-            setting: "listeners",
-            problem: format!("of {address}: this coin does not support {}", speaks.name()),
-        })?;
+        let Listener { address, protocol, .. } = listener;
+        let handler =
+            C::handler(context, *protocol).ok_or_else(|| StratumError::InvalidConfig {
+                setting: "listeners",
+                problem: format!("of {address}: this coin does not support {}", protocol.name()),
+            })?;
         Ok(Port {
             port_options: Arc::new(listener.port_options()),
             listener: listener.clone(),
             tls: tls.clone(),
-            hello: config.hello(handler.hello_max()),
+            hello_timeout: config.hello_timeout(handler.hello_max()),
             handler,
         })
     };
@@ -167,34 +168,34 @@ fn open_ports<C: Coin>(
 /// Creates and connects all components. The caller must run the batcher and the ban proposer.
 fn build<C: Coin>(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     coin: Arc<C>,
     blocks: TaskTracker,
 ) -> Result<(Arc<Context<C>>, Batcher, BanProposer), StratumError> {
-    let node_id = parts.identity.node_id;
-    let metrics = Metrics::register(&parts.registry)?;
-    let proposer = Proposer { cluster: parts.cluster.clone(), clock: parts.clock.clone(), node_id };
+    let node_id = deps.identity.node_id;
+    let metrics = Metrics::register(&deps.registry)?;
+    let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
     let blocked = Arc::new(BlockedAddresses::new(config.bans));
     let limits = ConnectionLimits::new(config, blocked.clone(), metrics.abuse.shed.clone());
     let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
-    let newcomers = Arc::new(Newcomers::new(metrics.abuse.newcomers.clone()));
-    let gatekeeper = Arc::new(Gatekeeper::new(parts.clock.clone(), metrics.clone()));
+    let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
+    let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone()));
 
-    let reports = Arc::new(Reports::new(newcomers.clone()));
-    let answers = Arc::new(Answers {
+    let reports = Arc::new(Reports::new(new_workers.clone()));
+    let responder = Arc::new(Responder {
         metrics: metrics.clone(),
         reports: reports.clone(),
         bans: bans.clone(),
         grace_heights: config.grace_heights,
     });
-    let (validator, batcher) = build_validator(config, parts, proposer, &answers, &coin, blocks);
+    let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
     let load = Arc::<AtomicUsize>::default();
     let verifier = start_verifier(config, &metrics, &load, &validator)?;
     let shared = Arc::new(Shared {
-        cluster: parts.cluster.clone(),
-        clock: parts.clock.clone(),
-        authorizer: build_authorizer(config, parts, coin.clone(), &gatekeeper, &answers, load),
+        cluster: deps.cluster.clone(),
+        clock: deps.clock.clone(),
+        authorizer: build_authorizer(config, deps, coin.clone(), &guard, &responder, load),
         metrics,
         drain: CancellationToken::new(),
         connections: TaskTracker::new(),
@@ -202,14 +203,14 @@ fn build<C: Coin>(
         clients: Mutex::default(),
         connected_workers: Arc::default(),
         limits,
-        farewells: Farewells::default(),
-        gatekeeper,
+        rejection_limiter: RejectionLimiter::default(),
+        guard,
         bans,
-        newcomers,
+        new_workers,
         shortest_interval: ShortestInterval::default(),
-        answers,
+        responder,
         reports,
-        times: Times::of(config),
+        timeouts: Timeouts::of(config),
         login_timed_out: C::LOGIN_TIMED_OUT,
         line_bytes_max: config.line_bytes_max,
         malformed_lines_max: config.malformed_lines_max,
@@ -222,41 +223,41 @@ fn build<C: Coin>(
 
 fn build_authorizer(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     payees: Arc<dyn Payees>,
-    gatekeeper: &Arc<Gatekeeper>,
-    answers: &Answers,
+    guard: &Arc<LoginGuard>,
+    responder: &Responder,
     load: Arc<AtomicUsize>,
 ) -> Authorizer {
     Authorizer {
-        cluster: parts.cluster.clone(),
+        cluster: deps.cluster.clone(),
         payees,
-        aim: Aim {
+        target: VardiffTarget {
             interval_ms: config.target_share_interval_ms,
             minimum: config.minimum_difficulty,
             maximum: config.maximum_difficulty,
         },
         starting_difficulty: config.starting_difficulty,
-        gatekeeper: gatekeeper.clone(),
-        bans: answers.bans.clone(),
-        shedding: Shedding {
+        guard: guard.clone(),
+        bans: responder.bans.clone(),
+        shedding: LoadShedder {
             load,
             queue_max: config.verification_queue_max,
-            metrics: answers.metrics.clone(),
+            metrics: responder.metrics.clone(),
         },
-        newcomers: answers.reports.newcomers.clone(),
+        new_workers: responder.reports.new_workers.clone(),
     }
 }
 
 fn build_validator<C: Coin>(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     proposer: Proposer,
-    answers: &Arc<Answers>,
+    responder: &Arc<Responder>,
     coin: &Arc<C>,
     block_tasks: TaskTracker,
 ) -> (Arc<Validator<C>>, Batcher) {
-    let limits = Limits {
+    let limits = BatchLimits {
         queue_max: config.credit_queue_max,
         linger: Duration::from_millis(config.batch_linger_ms),
         crowd_linger: (config.verification != Verification::WithoutHashing)
@@ -265,17 +266,17 @@ fn build_validator<C: Coin>(
         in_flight: config.batches_in_flight,
         no_quorum_wait: config.no_quorum_wait(),
     };
-    let epoch = parts.identity.epoch;
-    let (credit, batcher) = Batcher::new(limits, proposer.clone(), answers.clone(), epoch);
+    let epoch = deps.identity.epoch;
+    let (credit, batcher) = Batcher::new(limits, proposer.clone(), responder.clone(), epoch);
     let blocks = Arc::new(FoundBlocks {
         proposer,
-        answers: answers.clone(),
+        responder: responder.clone(),
         no_quorum_wait: config.no_quorum_wait(),
         runtime: Handle::current(),
         tasks: block_tasks,
     });
     let validator = Arc::new(Validator {
-        answers: answers.clone(),
+        responder: responder.clone(),
         credit,
         blocks,
         coin: coin.clone(),
@@ -294,14 +295,14 @@ fn start_verifier<C: Coin>(
         return Ok(None);
     }
     let validator = validator.clone();
-    let verify: Verify<Task<C>> = Arc::new(move || {
+    let verify: VerifyFactory<Task<C>> = Arc::new(move || {
         let (validator, mut hasher) = (validator.clone(), validator.coin.new_hasher());
         Box::new(move |task| validator.verify(&mut hasher, task))
     });
-    let bounds = Bounds {
+    let limits = QueueLimits {
         queue_max: config.verification_queue_max,
         per_source_max: config.unverified_shares_per_ip_max,
     };
     let (threads, metrics) = (config.verifier_threads, metrics.clone());
-    Verifier::start(threads, bounds, metrics, load.clone(), verify).map(Some)
+    Verifier::start(threads, limits, metrics, load.clone(), verify).map(Some)
 }

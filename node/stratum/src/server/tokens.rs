@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use raftpool_ledger::cluster;
-use raftpool_ledger::view::{LedgerView, TokenProblem};
+use raftpool_ledger::view::{LedgerView, TokenError};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -18,7 +18,7 @@ use crate::shared::Shared;
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// How often all connections are checked even without a change. Tokens expire, and a login may be
 /// authorized just before a change and take effect just after it.
-const LOOK_INTERVAL: Duration = Duration::from_secs(2);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The metric label of these disconnects.
 const REASON: &str = "token";
@@ -28,7 +28,7 @@ pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
     let mut interval = tokio::time::interval(CHANGE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut known_index = None;
-    let mut next_look = Instant::now();
+    let mut next_check = Instant::now();
     loop {
         tokio::select! {
             () = drain.cancelled() => return,
@@ -38,17 +38,17 @@ pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
         let Some(index) = changed_index(&shared) else {
             continue;
         };
-        if known_index == Some(index) && Instant::now() < next_look {
+        if known_index == Some(index) && Instant::now() < next_check {
             continue;
         }
-        let looking = shared.clone();
-        let looked = tokio::task::spawn_blocking(move || look(&looking, index));
-        if let Err(error) = looked.await {
+        let task_shared = shared.clone();
+        let task = tokio::task::spawn_blocking(move || check_all(&task_shared, index));
+        if let Err(error) = task.await {
             tracing::error!(%error, "cannot check for expired or revoked tokens");
             continue;
         }
         known_index = Some(index);
-        next_look = Instant::now() + LOOK_INTERVAL;
+        next_check = Instant::now() + RECHECK_INTERVAL;
     }
 }
 
@@ -58,16 +58,17 @@ fn changed_index(shared: &Shared) -> Option<u64> {
 }
 
 /// Checks every connection once. Tokens were last changed at `index` or later.
-fn look(shared: &Shared, index: u64) {
+fn check_all(shared: &Shared, index: u64) {
     let now_ms = shared.clock.now_ms();
     let mut outdated: HashMap<Arc<str>, Vec<Arc<Client>>> = HashMap::new();
     for client in shared.clients.lock().values() {
-        let (Some(account), Some(pass)) = (client.account.get(), client.pass.get()) else {
+        let (Some(account), Some(credentials)) = (client.account.get(), client.credentials.get())
+        else {
             continue;
         };
-        if pass.expires_at_ms.is_some_and(|end_ms| end_ms <= now_ms) {
-            dismiss(client, &TokenProblem::Expired);
-        } else if pass.checked_index.load(Ordering::Relaxed) < index {
+        if credentials.expires_at_ms.is_some_and(|end_ms| end_ms <= now_ms) {
+            disconnect(client, &TokenError::Expired);
+        } else if credentials.checked_index.load(Ordering::Relaxed) < index {
             let address = account.address.clone();
             outdated.entry(address).or_default().push(client.clone());
         }
@@ -82,31 +83,32 @@ fn check(shared: &Shared, address: &str, clients: &[Arc<Client>], now_ms: u64) {
     let cluster = &*shared.cluster;
     let query = cluster::read(cluster, |state| {
         let view = LedgerView::new(state);
-        Ok((view.gate(address)?, view.tokens_changed_index()?))
+        Ok((view.token_policy(address)?, view.tokens_changed_index()?))
     });
     let Ok((gate, index)) = query else {
         // The connections remain outdated, so the next pass checks them again.
         return;
     };
     for client in clients {
-        let (Some(account), Some(pass)) = (client.account.get(), client.pass.get()) else {
+        let (Some(account), Some(credentials)) = (client.account.get(), client.credentials.get())
+        else {
             continue;
         };
-        let worker = pass.former_worker.as_deref().unwrap_or(&account.worker);
-        match gate.admit(worker, pass.token_hash.as_ref(), now_ms) {
-            Ok(_) => pass.checked_index.store(index, Ordering::Relaxed),
-            Err(problem) => dismiss(client, &problem),
+        let worker = credentials.former_worker.as_deref().unwrap_or(&account.worker);
+        match gate.admit(worker, credentials.token_hash.as_ref(), now_ms) {
+            Ok(_) => credentials.checked_index.store(index, Ordering::Relaxed),
+            Err(problem) => disconnect(client, &problem),
         }
     }
 }
 
-fn dismiss(client: &Client, problem: &TokenProblem) {
+fn disconnect(client: &Client, problem: &TokenError) {
     let account = client.account.get();
     tracing::info!(
-        connection = client.id, remote = %client.visitor.remote, reason = problem.name(),
+        connection = client.id, remote = %client.info.remote, reason = problem.name(),
         miner = account.map(|account| &*account.address),
         worker = account.map(|account| &*account.worker),
         "a miner's token is no longer valid"
     );
-    client.dismissal().dismiss(REASON, problem.to_string());
+    client.disconnect_signal().trigger(REASON, problem.to_string());
 }

@@ -17,8 +17,8 @@ use tokio::runtime::Handle;
 use tokio_util::task::TaskTracker;
 
 use super::Share;
-use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
+use super::responder::Responder;
 
 /// Displays as hexadecimal.
 #[derive(Clone, Copy)]
@@ -33,7 +33,7 @@ impl fmt::Display for BlockHash {
 /// Submits and records found blocks.
 pub(crate) struct FoundBlocks {
     pub(crate) proposer: Proposer,
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) responder: Arc<Responder>,
     pub(crate) no_quorum_wait: Duration,
     /// Needed because the verifier threads run outside the runtime.
     pub(crate) runtime: Handle,
@@ -46,7 +46,7 @@ impl FoundBlocks {
         let hash = BlockHash(block.hash);
         self.tasks.spawn_on(block.submission, &self.runtime);
 
-        self.answers.metrics.blocks_found.inc();
+        self.responder.metrics.blocks_found.inc();
         let account = share.client.account.get();
         tracing::info!(
             block = %hash,
@@ -78,10 +78,10 @@ impl FoundBlocks {
         match self.proposer.propose(&command, Some(deadline)).await {
             Ok(outcome) => self.recorded(Some(share), hash, outcome),
             Err(undecided) => {
-                share.seen_shares().doubt(share.key);
+                share.seen_shares().mark_uncertain(share.key);
                 let message = "block found and submitted to the network, but the pool's cluster \
                     has no quorum to record it yet";
-                self.answers.refuse(share, RejectReason::NoQuorum, message);
+                self.responder.reject(share, RejectReason::NoQuorum, message);
                 tracing::error!(block = %hash, ?undecided, "cannot record a found block yet: no \
                     quorum");
                 if undecided != Undecided::Stopped
@@ -94,13 +94,13 @@ impl FoundBlocks {
     }
 
     fn recorded(&self, share: Option<Share>, hash: BlockHash, outcome: Outcome) {
-        let count = |result| self.answers.metrics.block_records.of(result).inc();
+        let count = |result| self.responder.metrics.block_records.of(result).inc();
         let rejection = match outcome {
             Outcome::Done => {
                 count("recorded");
                 tracing::info!(block = %hash, "block recorded");
                 if let Some(share) = share {
-                    self.answers.accept(share);
+                    self.responder.accept(share);
                 }
                 return;
             }
@@ -111,7 +111,7 @@ impl FoundBlocks {
         tracing::error!(block = %hash, rejection, "the ledger rejected a found block");
         if let Some(share) = share {
             let message = format!("the pool's ledger rejected the block: {rejection}");
-            self.answers.refuse(share, RejectReason::RejectUnspecified, message);
+            self.responder.reject(share, RejectReason::RejectUnspecified, message);
         }
     }
 }

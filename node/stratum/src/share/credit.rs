@@ -1,13 +1,12 @@
 //! Batches verified shares into log entries, and responds to the shares once the outcome is known.
 //!
 //! - Guarantee P1: a share is accepted only after its batch is committed and applied (tested by
-//!   `nothing_is_accepted_before_it_is_committed`), and only if it was credited (tested by
-//!   `a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost`).
+//!   `share_is_not_accepted_before_commit`), and only if it was credited (tested by
+//!   `ledger_rejection_is_not_accepted_after_lost_response`).
 //! - Guarantee P2: a batch keeps its ID through all attempts (tested by
-//!   `a_batch_whose_answer_was_lost_is_credited_once`).
+//!   `batch_with_lost_response_is_credited_once`).
 //! - Guarantee P6: without a quorum, shares wait in a bounded queue for a bounded time, and then
-//!   get an error that names the cause (tested by
-//!   `without_a_quorum_shares_get_an_error_and_jobs_go_on`).
+//!   get an error that names the cause (tested by `without_quorum_shares_fail_and_jobs_continue`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,9 +20,9 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::Share;
-use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
-use crate::metrics::level;
+use super::responder::Responder;
+use crate::metrics::gauge_value;
 
 /// How often worker reports are sent when there are no shares.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
@@ -37,7 +36,7 @@ const CROWD_WORKERS: i64 = 100;
 const NO_QUORUM: &str = "the pool's cluster has no quorum, the share may not count";
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Limits {
+pub(crate) struct BatchLimits {
     pub(crate) queue_max: usize,
     pub(crate) linger: Duration,
     /// A longer wait for nodes with many workers. It amortizes the commit, which costs a third of a
@@ -50,9 +49,9 @@ pub(crate) struct Limits {
 
 /// Collects the shares of one process into batches.
 pub(crate) struct Batcher {
-    limits: Limits,
+    limits: BatchLimits,
     proposer: Proposer,
-    answers: Arc<Answers>,
+    responder: Arc<Responder>,
     epoch: u64,
     queue: mpsc::Receiver<Share>,
     proposals: TaskTracker,
@@ -61,14 +60,14 @@ pub(crate) struct Batcher {
 impl Batcher {
     /// Creates the batcher and the sender for verified shares.
     pub(crate) fn new(
-        limits: Limits,
+        limits: BatchLimits,
         proposer: Proposer,
-        answers: Arc<Answers>,
+        responder: Arc<Responder>,
         epoch: u64,
     ) -> (mpsc::Sender<Share>, Self) {
         let (sender, queue) = mpsc::channel(limits.queue_max);
         let batcher =
-            Self { limits, proposer, answers, epoch, queue, proposals: TaskTracker::new() };
+            Self { limits, proposer, responder, epoch, queue, proposals: TaskTracker::new() };
         (sender, batcher)
     }
 
@@ -92,7 +91,7 @@ impl Batcher {
                 () = tokio::time::sleep_until(next_report) => None,
             };
             next_report = Instant::now() + REPORT_INTERVAL;
-            if first.is_none() && self.answers.reports.is_empty() {
+            if first.is_none() && self.responder.reports.is_empty() {
                 continue;
             }
             let shares = self.collect(first).await;
@@ -115,7 +114,7 @@ impl Batcher {
         let deadline = Instant::now() + self.limits.linger;
         // Sleep once, because waking up for each share costs more than collecting it.
         if let Some(linger) = self.limits.crowd_linger
-            && self.answers.metrics.workers.get() >= CROWD_WORKERS
+            && self.responder.metrics.workers.get() >= CROWD_WORKERS
             && self.queue.len() < self.limits.shares_max
         {
             tokio::time::sleep(linger).await;
@@ -127,21 +126,21 @@ impl Batcher {
                 break;
             }
         }
-        let waiting = level(self.queue.len());
-        self.answers.metrics.credit_queue.set(waiting);
+        let waiting = gauge_value(self.queue.len());
+        self.responder.metrics.credit_queue.set(waiting);
         shares
     }
 
     fn propose(&self, sequence: u64, shares: Vec<Share>, slot: OwnedSemaphorePermit) {
         let batch = Batch {
             id: BatchId { node_id: self.proposer.node_id, epoch: self.epoch, sequence },
-            reports: self.answers.reports.take(BATCH_REPORTS_MAX),
+            reports: self.responder.reports.take(BATCH_REPORTS_MAX),
             shares,
         };
-        let (proposer, answers) = (self.proposer.clone(), self.answers.clone());
+        let (proposer, responder) = (self.proposer.clone(), self.responder.clone());
         let wait = self.limits.no_quorum_wait;
         self.proposals.spawn(async move {
-            batch.run(&proposer, &answers, wait).await;
+            batch.run(&proposer, &responder, wait).await;
             drop(slot);
         });
     }
@@ -155,10 +154,10 @@ struct Batch {
 }
 
 impl Batch {
-    async fn run(self, proposer: &Proposer, answers: &Answers, wait: Duration) {
+    async fn run(self, proposer: &Proposer, responder: &Responder, wait: Duration) {
         let shares: Vec<_> = self.shares.iter().filter_map(Share::command).collect();
         debug_assert_eq!(shares.len(), self.shares.len(), "only authorized miners have shares");
-        answers.metrics.batch_shares.observe(shares.len() as f64);
+        responder.metrics.batch_shares.observe(shares.len() as f64);
         let command = proposer.command(Body::CreditShares(CreditShares {
             batch: Some(self.id),
             shares,
@@ -168,23 +167,23 @@ impl Batch {
         let started = Instant::now();
         let deadline = oldest.unwrap_or(started) + wait;
         let result = proposer.propose(&command, Some(deadline)).await;
-        answers.metrics.commit_time.observe(started.elapsed().as_secs_f64());
+        responder.metrics.commit_time.observe(started.elapsed().as_secs_f64());
         match result {
-            Ok(outcome) => self.decided(outcome, answers),
-            Err(undecided) => self.undecided(undecided, answers),
+            Ok(outcome) => self.decided(outcome, responder),
+            Err(undecided) => self.undecided(undecided, responder),
         }
     }
 
-    fn decided(self, outcome: Outcome, answers: &Answers) {
-        let count = |result| answers.metrics.batches.of(result).inc();
+    fn decided(self, outcome: Outcome, responder: &Responder) {
+        let count = |result| responder.metrics.batches.of(result).inc();
         match outcome {
-            Outcome::SharesCredited { refused, .. } => {
+            Outcome::SharesCredited { rejected, .. } => {
                 count("credited");
-                let mut refused = refused.into_iter().peekable();
+                let mut rejected = rejected.into_iter().peekable();
                 for (position, share) in (0_u32..).zip(self.shares) {
-                    match refused.next_if(|(refused, _)| *refused == position) {
-                        Some((_, rejection)) => refuse_booked(answers, share, &rejection),
-                        None => answers.accept(share),
+                    match rejected.next_if(|(rejected, _)| *rejected == position) {
+                        Some((_, rejection)) => reject_by_ledger(responder, share, &rejection),
+                        None => responder.accept(share),
                     }
                 }
             }
@@ -192,52 +191,54 @@ impl Batch {
                 // An earlier response was lost, so it is no longer known which shares were
                 // rejected.
                 count("already_credited");
-                self.give_up(answers, true);
+                self.reject_all(responder, true);
             }
             Outcome::Rejected(rejection) => {
                 count("rejected");
                 tracing::error!(batch = ?self.id, %rejection, "the ledger rejected a batch of \
                     shares");
-                self.shares.into_iter().for_each(|share| refuse_booked(answers, share, &rejection));
+                self.shares
+                    .into_iter()
+                    .for_each(|share| reject_by_ledger(responder, share, &rejection));
             }
             other => {
                 // Unreachable: the outcome of another command cannot be returned for this one.
                 count("rejected");
                 tracing::error!(batch = ?self.id, outcome = ?other, "unexpected outcome for a \
                     batch of shares");
-                self.give_up(answers, true);
+                self.reject_all(responder, true);
             }
         }
     }
 
-    fn undecided(mut self, undecided: Undecided, answers: &Answers) {
+    fn undecided(mut self, undecided: Undecided, responder: &Responder) {
         tracing::warn!(
             batch = ?self.id, shares = self.shares.len(), ?undecided,
             "dropped a batch of shares: no quorum"
         );
-        answers.metrics.batches.of("no_quorum").inc();
-        let is_stored_perhaps = undecided != Undecided::NotStored;
-        if !is_stored_perhaps {
-            answers.reports.put_back(std::mem::take(&mut self.reports));
+        responder.metrics.batches.of("no_quorum").inc();
+        let may_be_stored = undecided != Undecided::NotStored;
+        if !may_be_stored {
+            responder.reports.requeue(std::mem::take(&mut self.reports));
         }
-        self.give_up(answers, is_stored_perhaps);
+        self.reject_all(responder, may_be_stored);
     }
 
-    fn give_up(self, answers: &Answers, is_stored_perhaps: bool) {
+    fn reject_all(self, responder: &Responder, may_be_stored: bool) {
         for share in self.shares {
-            if is_stored_perhaps {
-                share.seen_shares().doubt(share.key);
+            if may_be_stored {
+                share.seen_shares().mark_uncertain(share.key);
             } else {
                 share.seen_shares().forget(share.key);
             }
-            answers.refuse(share, RejectReason::NoQuorum, NO_QUORUM);
+            responder.reject(share, RejectReason::NoQuorum, NO_QUORUM);
         }
     }
 }
 
 /// Rejects a share that the ledger has permanently rejected.
-fn refuse_booked(answers: &Answers, share: Share, rejection: &raftpool_ledger::Rejection) {
+fn reject_by_ledger(responder: &Responder, share: Share, rejection: &raftpool_ledger::Rejection) {
     share.seen_shares().forget(share.key);
     let message = format!("the pool's ledger rejected the share: {rejection}");
-    answers.refuse(share, RejectReason::RejectUnspecified, message);
+    responder.reject(share, RejectReason::RejectUnspecified, message);
 }

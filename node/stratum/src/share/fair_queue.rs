@@ -12,7 +12,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 
-use crate::abuse::give_back;
+use crate::abuse::decrement;
 
 /// Maximum number of consecutive turns for trusted miners while others wait.
 const TRUSTED_IN_A_ROW: u32 = 3;
@@ -33,7 +33,7 @@ pub(crate) struct Lane {
 #[derive(Debug)]
 pub(crate) struct FairQueue<T> {
     trusted: Tier<T>,
-    strangers: Tier<T>,
+    untrusted: Tier<T>,
     by_source: HashMap<IpAddr, usize>,
     in_a_row: u32,
     items_max: usize,
@@ -42,7 +42,7 @@ pub(crate) struct FairQueue<T> {
 
 /// The result of a push.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Pushed<T> {
+pub(crate) enum PushResult<T> {
     /// The item was queued.
     Queued,
     /// The item was queued, and evicted this newest item of the longest lane.
@@ -57,7 +57,7 @@ impl<T> FairQueue<T> {
     pub(crate) fn new(items_max: usize, per_source_max: usize) -> Self {
         Self {
             trusted: Tier::new(),
-            strangers: Tier::new(),
+            untrusted: Tier::new(),
             by_source: HashMap::new(),
             in_a_row: 0,
             items_max,
@@ -66,33 +66,33 @@ impl<T> FairQueue<T> {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.trusted.items + self.strangers.items
+        self.trusted.items + self.untrusted.items
     }
 
-    pub(crate) fn push(&mut self, lane: Lane, item: T) -> Pushed<T> {
-        let of_source = self.by_source.get(&lane.source).copied();
-        if of_source.unwrap_or_default() >= self.per_source_max {
-            return Pushed::SourceFull(item);
+    pub(crate) fn push(&mut self, lane: Lane, item: T) -> PushResult<T> {
+        let source_count = self.by_source.get(&lane.source).copied();
+        if source_count.unwrap_or_default() >= self.per_source_max {
+            return PushResult::SourceFull(item);
         }
         let mut displaced = None;
         if self.len() >= self.items_max {
-            displaced = self.make_room(lane);
+            displaced = self.evict_for(lane);
             if displaced.is_none() {
-                return Pushed::Full(item);
+                return PushResult::Full(item);
             }
         }
         *self.by_source.entry(lane.source).or_default() += 1;
         let queued = Queued { source: lane.source, item };
-        let (tier, group) = self.place_of(lane);
+        let (tier, group) = self.tier_and_group(lane);
         tier.push(group, lane.connection, queued);
-        displaced.map_or(Pushed::Queued, Pushed::Displaced)
+        displaced.map_or(PushResult::Queued, PushResult::Displaced)
     }
 
     /// Removes the oldest item of the next lane in turn.
     pub(crate) fn pop(&mut self) -> Option<T> {
-        let is_strangers_turn = self.in_a_row >= TRUSTED_IN_A_ROW;
-        let queued = match is_strangers_turn || self.trusted.items == 0 {
-            true => self.strangers.pop().map(|queued| (queued, 0)),
+        let is_untrusted_turn = self.in_a_row >= TRUSTED_IN_A_ROW;
+        let queued = match is_untrusted_turn || self.trusted.items == 0 {
+            true => self.untrusted.pop().map(|queued| (queued, 0)),
             false => None,
         };
         let in_a_row = self.in_a_row.saturating_add(1);
@@ -102,21 +102,21 @@ impl<T> FairQueue<T> {
         Some(self.release(queued))
     }
 
-    fn place_of(&mut self, lane: Lane) -> (&mut Tier<T>, Group) {
+    fn tier_and_group(&mut self, lane: Lane) -> (&mut Tier<T>, Group) {
         match lane.is_trusted {
             // Anyone can use a known name, so only work earns a connection its own turn.
             true if lane.is_proven => (&mut self.trusted, Group::Connection(lane.connection)),
             true => (&mut self.trusted, Group::Source(lane.source)),
-            false => (&mut self.strangers, Group::Source(lane.source)),
+            false => (&mut self.untrusted, Group::Source(lane.source)),
         }
     }
 
     /// Evicts an item to make room for one from `lane`, if fairness allows it.
-    fn make_room(&mut self, lane: Lane) -> Option<T> {
-        let victim = match lane.is_trusted && self.strangers.items > 0 {
-            true => self.strangers.pop_newest_of_longest(),
+    fn evict_for(&mut self, lane: Lane) -> Option<T> {
+        let victim = match lane.is_trusted && self.untrusted.items > 0 {
+            true => self.untrusted.pop_newest_of_longest(),
             false => {
-                let (tier, group) = self.place_of(lane);
+                let (tier, group) = self.tier_and_group(lane);
                 tier.pop_newest_unless_longest(group, lane.connection)
             }
         };
@@ -124,7 +124,7 @@ impl<T> FairQueue<T> {
     }
 
     fn release(&mut self, Queued { source, item }: Queued<T>) -> T {
-        give_back(&mut self.by_source, &source);
+        decrement(&mut self.by_source, &source);
         item
     }
 }
@@ -203,9 +203,9 @@ impl<T> Tier<T> {
             return self.pop_newest_of_longest();
         }
         self.pop_newest(own, |lanes| {
-            let present = lanes.lanes.get(&connection).map_or(0, VecDeque::len);
+            let own_length = lanes.lanes.get(&connection).map_or(0, VecDeque::len);
             let (longest, length) = lanes.longest()?;
-            (length > present + 1).then_some(longest)
+            (length > own_length + 1).then_some(longest)
         })
     }
 
@@ -274,7 +274,7 @@ impl<T> Lanes<T> {
 mod tests {
     use super::*;
 
-    fn stranger(connection: u64, host: u8) -> Lane {
+    fn untrusted(connection: u64, host: u8) -> Lane {
         Lane {
             connection,
             source: IpAddr::from([203, 0, 113, host]),
@@ -284,13 +284,13 @@ mod tests {
     }
 
     fn trusted(connection: u64) -> Lane {
-        Lane { is_trusted: true, is_proven: true, ..stranger(connection, 200) }
+        Lane { is_trusted: true, is_proven: true, ..untrusted(connection, 200) }
     }
 
-    fn all<T>(queue: &mut FairQueue<T>) -> Vec<T> {
+    fn drain<T>(queue: &mut FairQueue<T>) -> Vec<T> {
         let items: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();
         let is_empty = |tier: &Tier<T>| tier.groups.is_empty() && tier.turns.is_empty();
-        assert!(is_empty(&queue.trusted) && is_empty(&queue.strangers));
+        assert!(is_empty(&queue.trusted) && is_empty(&queue.untrusted));
         assert!(queue.len() == 0 && queue.by_source.is_empty());
         items
     }
@@ -299,34 +299,34 @@ mod tests {
     fn connections_of_trusted_miners_are_served_in_turn() {
         let mut queue = FairQueue::new(100, 100);
         for item in 0..4 {
-            assert_eq!(queue.push(trusted(1), (1, item)), Pushed::Queued);
+            assert_eq!(queue.push(trusted(1), (1, item)), PushResult::Queued);
         }
         queue.push(trusted(2), (2, 0));
         queue.push(trusted(3), (3, 0));
         queue.push(trusted(3), (3, 1));
         assert_eq!(queue.len(), 7);
         let order = [(1, 0), (2, 0), (3, 0), (1, 1), (3, 1), (1, 2), (1, 3)];
-        assert_eq!(all(&mut queue), order);
+        assert_eq!(drain(&mut queue), order);
     }
 
     #[test]
-    fn many_connections_of_one_address_are_worth_one_turn() {
+    fn connections_of_one_address_share_one_turn() {
         let mut queue = FairQueue::new(1_000, 1_000);
         for connection in 0..100 {
-            queue.push(stranger(connection, 1), 1);
-            queue.push(stranger(connection, 1), 1);
+            queue.push(untrusted(connection, 1), 1);
+            queue.push(untrusted(connection, 1), 1);
         }
-        queue.push(stranger(500, 2), 2);
-        queue.push(stranger(600, 3), 3);
-        queue.push(stranger(601, 3), 3);
+        queue.push(untrusted(500, 2), 2);
+        queue.push(untrusted(600, 3), 3);
+        queue.push(untrusted(601, 3), 3);
         let order: Vec<_> = std::iter::from_fn(|| queue.pop()).take(7).collect();
         assert_eq!(order, [1, 2, 3, 1, 3, 1, 1]);
     }
 
     #[test]
-    fn names_of_known_workers_are_worth_one_turn_for_each_address_until_they_work() {
+    fn unproven_known_workers_get_one_turn_per_address() {
         let mut queue = FairQueue::new(1_000, 1_000);
-        let named = |connection, host| Lane { is_trusted: true, ..stranger(connection, host) };
+        let named = |connection, host| Lane { is_trusted: true, ..untrusted(connection, host) };
         for connection in 0..100 {
             queue.push(named(connection, 1), 'e');
         }
@@ -339,10 +339,10 @@ mod tests {
     }
 
     #[test]
-    fn trusted_miners_go_first_and_strangers_are_not_starved() {
+    fn trusted_miners_go_first_without_starving_others() {
         let mut queue = FairQueue::new(1_000, 1_000);
         for item in 0..40 {
-            queue.push(stranger(item, item as u8), 's');
+            queue.push(untrusted(item, item as u8), 's');
         }
         for item in 0..6 {
             queue.push(trusted(item), 't');
@@ -352,58 +352,58 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_a_bound_of_its_own() {
+    fn each_address_has_its_own_limit() {
         let mut queue = FairQueue::new(100, 3);
         for connection in 0..3 {
-            assert_eq!(queue.push(stranger(connection, 1), 1), Pushed::Queued);
+            assert_eq!(queue.push(untrusted(connection, 1), 1), PushResult::Queued);
         }
-        assert_eq!(queue.push(stranger(9, 1), 2), Pushed::SourceFull(2));
-        assert_eq!(queue.push(stranger(9, 2), 3), Pushed::Queued);
+        assert_eq!(queue.push(untrusted(9, 1), 2), PushResult::SourceFull(2));
+        assert_eq!(queue.push(untrusted(9, 2), 3), PushResult::Queued);
         queue.pop();
-        assert_eq!(queue.push(stranger(9, 1), 4), Pushed::Queued);
-        assert_eq!(all(&mut queue), [3, 1, 1, 4]);
+        assert_eq!(queue.push(untrusted(9, 1), 4), PushResult::Queued);
+        assert_eq!(drain(&mut queue), [3, 1, 1, 4]);
     }
 
     #[test]
-    fn a_full_queue_makes_room_at_the_cost_of_whoever_filled_it() {
+    fn full_queue_evicts_from_the_longest_lane() {
         let mut queue = FairQueue::new(4, 4);
         for item in 0..4 {
-            queue.push(stranger(1, 1), (1, item));
+            queue.push(untrusted(1, 1), (1, item));
         }
         for (item, displaced) in [((2, 0), (1, 3)), ((2, 1), (1, 2))] {
-            let pushed = queue.push(stranger(2, 2), item);
-            assert_eq!(pushed, Pushed::Displaced(displaced));
+            let pushed = queue.push(untrusted(2, 2), item);
+            assert_eq!(pushed, PushResult::Displaced(displaced));
         }
-        let refused = queue.push(stranger(2, 2), (2, 2));
-        assert_eq!(refused, Pushed::Full((2, 2)), "both have the same");
-        assert_eq!(all(&mut queue), [(1, 0), (2, 0), (1, 1), (2, 1)]);
+        let rejected = queue.push(untrusted(2, 2), (2, 2));
+        assert_eq!(rejected, PushResult::Full((2, 2)), "both have the same");
+        assert_eq!(drain(&mut queue), [(1, 0), (2, 0), (1, 1), (2, 1)]);
     }
 
     #[test]
-    fn within_an_address_whoever_has_most_makes_room() {
+    fn longest_lane_within_an_address_is_evicted_from() {
         let mut queue = FairQueue::new(4, 10);
         for item in 0..3 {
-            queue.push(stranger(1, 1), (1, item));
+            queue.push(untrusted(1, 1), (1, item));
         }
-        queue.push(stranger(2, 2), (2, 0));
-        assert_eq!(queue.push(stranger(3, 1), (3, 0)), Pushed::Displaced((1, 2)));
-        assert_eq!(queue.push(stranger(3, 1), (3, 1)), Pushed::Full((3, 1)));
-        assert_eq!(all(&mut queue), [(1, 0), (2, 0), (3, 0), (1, 1)]);
+        queue.push(untrusted(2, 2), (2, 0));
+        assert_eq!(queue.push(untrusted(3, 1), (3, 0)), PushResult::Displaced((1, 2)));
+        assert_eq!(queue.push(untrusted(3, 1), (3, 1)), PushResult::Full((3, 1)));
+        assert_eq!(drain(&mut queue), [(1, 0), (2, 0), (3, 0), (1, 1)]);
     }
 
     #[test]
-    fn strangers_make_room_for_trusted_miners_and_never_the_other_way_round() {
+    fn trusted_items_displace_untrusted_ones_but_not_the_reverse() {
         let mut queue = FairQueue::new(2, 10);
-        queue.push(stranger(1, 1), (1, 0));
-        queue.push(stranger(2, 2), (2, 0));
+        queue.push(untrusted(1, 1), (1, 0));
+        queue.push(untrusted(2, 2), (2, 0));
         for item in 0..2 {
             let pushed = queue.push(trusted(3), (3, item));
-            assert!(matches!(pushed, Pushed::Displaced(_)));
+            assert!(matches!(pushed, PushResult::Displaced(_)));
         }
-        assert_eq!(queue.push(stranger(4, 4), (4, 0)), Pushed::Full((4, 0)));
-        assert_eq!(queue.push(trusted(3), (3, 2)), Pushed::Full((3, 2)));
-        let displaced = Pushed::Displaced((3, 1));
+        assert_eq!(queue.push(untrusted(4, 4), (4, 0)), PushResult::Full((4, 0)));
+        assert_eq!(queue.push(trusted(3), (3, 2)), PushResult::Full((3, 2)));
+        let displaced = PushResult::Displaced((3, 1));
         assert_eq!(queue.push(trusted(5), (5, 0)), displaced, "who has most");
-        assert_eq!(all(&mut queue), [(3, 0), (5, 0)]);
+        assert_eq!(drain(&mut queue), [(3, 0), (5, 0)]);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The command is built once, so every attempt carries the same IDs. An attempt that was stored
 //! although its response was lost is therefore not credited twice (guarantee P2, tested by
-//! `a_batch_whose_answer_was_lost_is_credited_once`).
+//! `batch_with_lost_response_is_credited_once`).
 
 use std::sync::Arc;
 use std::time::Duration;

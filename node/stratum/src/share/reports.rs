@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectCount, RejectReason, WorkerReport};
 
 use crate::abuse::blocked_addresses::source_of;
-use crate::abuse::newcomers::{Entry, Newcomers};
+use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::client::Client;
 use crate::difficulty::vardiff::Vardiff;
 
@@ -26,7 +26,7 @@ type Key = (Arc<str>, Arc<str>);
 
 /// The reports that are pending for the next batch.
 pub(crate) struct Reports {
-    pub(crate) newcomers: Arc<Newcomers>,
+    pub(crate) new_workers: Arc<NewWorkers>,
     pending: Mutex<HashMap<Key, Pending>>,
 }
 
@@ -37,8 +37,8 @@ struct Pending {
 }
 
 impl Reports {
-    pub(crate) fn new(newcomers: Arc<Newcomers>) -> Self {
-        Self { newcomers, pending: Mutex::default() }
+    pub(crate) fn new(new_workers: Arc<NewWorkers>) -> Self {
+        Self { new_workers, pending: Mutex::default() }
     }
 
     /// Counts a rejected share; `message` is the error sent to the miner.
@@ -46,21 +46,21 @@ impl Reports {
         &self,
         client: &Client,
         reason: RejectReason,
-        words: &str,
+        message: &str,
         now_ms: u64,
     ) {
         if client.is_known.load(Ordering::Relaxed) {
             self.update(client, |pending| {
                 *pending.rejects.entry(reason as i32).or_default() += 1;
             });
-        } else if let Some(entry) = entry_of(client) {
-            self.newcomers.note_reject(entry, reason, words, now_ms);
+        } else if let Some(key) = worker_key(client) {
+            self.new_workers.note_reject(key, reason, message, now_ms);
         }
     }
 
     /// Reports the earlier rejections of a worker that has just become known to the ledger.
     pub(crate) fn adopt(&self, client: &Client) {
-        let rejects = entry_of(client).map(|entry| self.newcomers.take(entry));
+        let rejects = worker_key(client).map(|key| self.new_workers.take(key));
         let rejects = rejects.filter(|rejects| !rejects.is_empty());
         if let Some(rejects) = rejects {
             self.update(client, |pending| {
@@ -121,7 +121,7 @@ impl Reports {
 
     /// Requeues the reports of a batch that was definitely not stored. A difficulty reported in the
     /// meantime takes precedence.
-    pub(crate) fn put_back(&self, reports: Vec<WorkerReport>) {
+    pub(crate) fn requeue(&self, reports: Vec<WorkerReport>) {
         let mut pending = self.pending.lock();
         for report in reports {
             let worker = pending.entry((report.miner.into(), report.worker.into())).or_default();
@@ -135,10 +135,10 @@ impl Reports {
     }
 }
 
-fn entry_of(client: &Client) -> Option<Entry<'_>> {
+fn worker_key(client: &Client) -> Option<WorkerKey<'_>> {
     let account = client.account.get()?;
-    Some(Entry {
-        source: source_of(client.visitor.remote.ip()),
+    Some(WorkerKey {
+        source: source_of(client.info.remote.ip()),
         address: &account.address,
         worker: &account.worker,
     })
@@ -151,11 +151,11 @@ mod tests {
 
     use super::*;
     use crate::client::Account;
-    use crate::difficulty::vardiff::Aim;
+    use crate::difficulty::vardiff::VardiffTarget;
     use crate::testing;
 
     fn client() -> Arc<Client> {
-        let (client, _) = Client::new(1, testing::visitor(), 0);
+        let (client, _) = Client::new(1, testing::connection_info(), 0);
         let account = Account {
             address: "xet:a".into(),
             worker: "rig".into(),
@@ -163,25 +163,25 @@ mod tests {
             referral_code: None,
         };
         client.account.set(account).unwrap();
-        let aim = Aim { interval_ms: 5_000, minimum: 1, maximum: 1_000 };
-        *client.vardiff.lock() = Some(Vardiff::new(aim, 500, false, Instant::now()));
+        let target = VardiffTarget { interval_ms: 5_000, minimum: 1, maximum: 1_000 };
+        *client.vardiff.lock() = Some(Vardiff::new(target, 500, false, Instant::now()));
         client
     }
 
     #[test]
-    fn reports_are_summed_and_come_back_when_they_were_not_stored() {
-        let newcomers = Newcomers::new(prometheus::IntGauge::new("workers", "test").unwrap());
-        let reports = Reports::new(Arc::new(newcomers));
+    fn reports_are_summed_and_requeued_if_not_stored() {
+        let new_workers = NewWorkers::new(prometheus::IntGauge::new("workers", "test").unwrap());
+        let reports = Reports::new(Arc::new(new_workers));
         let client = client();
         let stale = || reports.count_reject(&client, RejectReason::Stale, "test", 0);
         stale();
         reports.note_difficulty(&client);
         assert!(reports.is_empty(), "the ledger does not know the worker");
-        assert_eq!(reports.newcomers.of("xet:a").len(), 1);
+        assert_eq!(reports.new_workers.of("xet:a").len(), 1);
 
         client.is_known.store(true, Ordering::Relaxed);
         reports.adopt(&client);
-        assert_eq!(reports.newcomers.of("xet:a"), []);
+        assert_eq!(reports.new_workers.of("xet:a"), []);
         reports.note_difficulty(&client);
         stale();
         let taken = reports.take(10);
@@ -191,7 +191,7 @@ mod tests {
         reports.note_difficulty(&client);
         assert!(reports.is_empty(), "an unchanged difficulty is no news");
         stale();
-        reports.put_back(taken);
+        reports.requeue(taken);
         let taken = reports.take(10);
         assert_eq!((taken[0].difficulty, taken[0].rejects[0].count), (500, 3));
     }

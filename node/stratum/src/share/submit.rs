@@ -21,18 +21,18 @@ use raftpool_ledger::view::reject_reason_name;
 use tokio::time::Instant;
 
 use super::Share;
-use super::answers::{Answers, DUPLICATE, low_difficulty};
+use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use super::verify::Task;
 use crate::client::Client;
 use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::json::RequestId;
-use crate::dialect::refusal::Refusal;
+use crate::dialect::rejection::RequestRejection;
 
 /// Maximum number of accepted shares that are remembered per connection, over all current jobs.
 const CREDITED_MAX: usize = 65_536;
 /// Maximum number of rejected shares that are remembered. Forgetting one only costs another hash.
-const REFUSED_MAX: usize = 1_024;
+const REJECTED_MAX: usize = 1_024;
 
 /// A parsed share for a job that was sent to this miner.
 pub struct SubmittedShare<C: Coin> {
@@ -56,44 +56,45 @@ impl<C: Coin> Context<C> {
         &self,
         client: &Arc<Client>,
         submitted: SubmittedShare<C>,
-    ) -> Result<(), Refusal> {
-        let answers = &self.shared.answers;
-        let refusal = |reason, message: String| Err(answers.refusal(client, reason, message));
+    ) -> Result<(), RequestRejection> {
+        let responder = &self.shared.responder;
+        let reject = |reason, message: String| Err(responder.rejection(client, reason, message));
         let SubmittedShare { id, job, work, difficulty } = submitted;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
         {
             let mut seen_shares = client.seen_shares.lock();
             seen_shares.forget_jobs_before(self.coin.oldest_job_number());
             let result = seen_shares.find(key);
-            let is_under_way = seen_shares.is_under_way(key);
+            let is_in_flight = seen_shares.is_in_flight(key);
             let has_room = seen_shares.has_room();
             drop(seen_shares);
             // A miner that is still waiting for responses may resend a share, which is not its
             // fault.
-            if is_under_way
+            if is_in_flight
                 || result == Some(ShareResult::Credited) && client.shares_in_flight() > 0
             {
                 let reason = RejectReason::Duplicate;
-                return Err(answers.refusal_without_fault(client, reason, DUPLICATE));
+                return Err(responder.rejection_without_fault(client, reason, DUPLICATE));
             }
             if let Some(result) = result {
                 let heights_late = self.coin.heights_late(&job);
-                let (reason, message) = result.repeated(difficulty, heights_late, answers);
-                return refusal(reason, message);
+                let (reason, message) =
+                    result.resubmission_error(difficulty, heights_late, responder);
+                return reject(reason, message);
             }
             if !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max {
                 client.note_unverified(difficulty);
-                let refused = &self.shared.metrics.abuse.verification_refused;
-                refused.of("connection").inc();
+                let rejected = &self.shared.metrics.abuse.verification_rejected;
+                rejected.of("connection").inc();
                 let message = "overloaded: too many pending shares, this share was not checked";
-                return refusal(RejectReason::Overloaded, message.into());
+                return reject(RejectReason::Overloaded, message.into());
             }
         }
         client.seen_shares.lock().begin(key);
         client.in_flight.fetch_add(1, Ordering::Relaxed);
         let share = Share {
             client: client.clone(),
-            answers: answers.clone(),
+            responder: responder.clone(),
             id: Some(id),
             heights_late: self.coin.heights_late(&job),
             job: job.clone(),
@@ -108,10 +109,10 @@ impl<C: Coin> Context<C> {
 
     fn verify(&self, task: Task<C>) {
         match &self.verifier {
-            None => self.validator.trust(task.share, &task.job),
+            None => self.validator.credit_if_fresh(task.share, &task.job),
             Some(verifier) => {
                 if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {
-                    self.validator.refuse_crowded(task.share, crowded);
+                    self.validator.reject_queue_full(task.share, crowded);
                 }
             }
         }
@@ -139,16 +140,16 @@ pub(crate) enum ShareResult {
     /// The share was proposed, and it is unknown whether it was stored.
     Uncertain,
     /// The share itself is invalid or stale.
-    Refused(RejectReason),
+    Rejected(RejectReason),
 }
 
 impl ShareResult {
     /// Returns the reason and message for rejecting a resubmission of the share.
-    fn repeated(
+    fn resubmission_error(
         self,
         difficulty: u64,
         heights_late: u64,
-        answers: &Answers,
+        responder: &Responder,
     ) -> (RejectReason, String) {
         match self {
             Self::Credited => (RejectReason::Duplicate, DUPLICATE.into()),
@@ -156,11 +157,13 @@ impl ShareResult {
                 RejectReason::NoQuorum,
                 "this share was already submitted, and it is unknown whether it was stored".into(),
             ),
-            Self::Refused(reason @ RejectReason::LowDifficulty) => {
-                (reason, low_difficulty(difficulty))
+            Self::Rejected(reason @ RejectReason::LowDifficulty) => {
+                (reason, low_difficulty_message(difficulty))
             }
-            Self::Refused(reason @ RejectReason::Stale) => (reason, answers.stale(heights_late)),
-            Self::Refused(reason) => {
+            Self::Rejected(reason @ RejectReason::Stale) => {
+                (reason, responder.stale_message(heights_late))
+            }
+            Self::Rejected(reason) => {
                 let name = reject_reason_name(reason);
                 (reason, format!("this share was already rejected: {name}"))
             }
@@ -173,11 +176,11 @@ impl ShareResult {
 pub(crate) struct SeenShares {
     by_job: BTreeMap<u64, HashMap<u128, ShareResult>>,
     /// Shares that are being verified.
-    under_way: HashSet<ShareKey>,
+    in_flight: HashSet<ShareKey>,
     /// Jobs with a lower number have been dropped.
     oldest_job: u64,
     credited: usize,
-    refused: usize,
+    rejected: usize,
 }
 
 impl SeenShares {
@@ -187,24 +190,24 @@ impl SeenShares {
 
     /// Marks a share as in flight.
     pub(crate) fn begin(&mut self, key: ShareKey) {
-        self.under_way.insert(key);
+        self.in_flight.insert(key);
     }
 
-    pub(crate) fn is_under_way(&self, key: ShareKey) -> bool {
-        self.under_way.contains(&key)
+    pub(crate) fn is_in_flight(&self, key: ShareKey) -> bool {
+        self.in_flight.contains(&key)
     }
 
     /// Releases a share without a result, so that it may be resubmitted.
-    pub(crate) fn let_go(&mut self, key: ShareKey) {
-        self.under_way.remove(&key);
+    pub(crate) fn release(&mut self, key: ShareKey) {
+        self.in_flight.remove(&key);
     }
 
     /// Releases a share that was dropped in the pipeline. If it was marked as credited, its result
     /// becomes uncertain.
-    pub(crate) fn lose(&mut self, key: ShareKey) {
-        self.let_go(key);
+    pub(crate) fn mark_lost(&mut self, key: ShareKey) {
+        self.release(key);
         if self.find(key) == Some(ShareResult::Credited) {
-            self.doubt(key);
+            self.mark_uncertain(key);
         }
     }
 
@@ -216,33 +219,33 @@ impl SeenShares {
     /// Marks a share as credited. Returns `false` if it already has a result, or if its job has
     /// been dropped, so that duplicates can no longer be detected.
     pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
-        self.let_go(key);
+        self.release(key);
         if key.job < self.oldest_job {
             return false;
         }
-        let Entry::Vacant(place) = self.by_job.entry(key.job).or_default().entry(key.work) else {
+        let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) else {
             return false;
         };
-        place.insert(ShareResult::Credited);
+        entry.insert(ShareResult::Credited);
         self.credited += 1;
         true
     }
 
     /// Remembers why a share was rejected. The first result is kept: of two copies in flight at
     /// once, one may be credited and the other stale.
-    pub(crate) fn refuse(&mut self, key: ShareKey, reason: RejectReason) {
-        self.let_go(key);
-        if key.job < self.oldest_job || self.refused >= REFUSED_MAX {
+    pub(crate) fn reject(&mut self, key: ShareKey, reason: RejectReason) {
+        self.release(key);
+        if key.job < self.oldest_job || self.rejected >= REJECTED_MAX {
             return;
         }
-        if let Entry::Vacant(place) = self.by_job.entry(key.job).or_default().entry(key.work) {
-            place.insert(ShareResult::Refused(reason));
-            self.refused += 1;
+        if let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) {
+            entry.insert(ShareResult::Rejected(reason));
+            self.rejected += 1;
         }
     }
 
     /// Records that a credited share may not have been stored.
-    pub(crate) fn doubt(&mut self, key: ShareKey) {
+    pub(crate) fn mark_uncertain(&mut self, key: ShareKey) {
         let shares = self.by_job.get_mut(&key.job);
         if let Some(result) = shares.and_then(|shares| shares.get_mut(&key.work)) {
             *result = ShareResult::Uncertain;
@@ -253,7 +256,7 @@ impl SeenShares {
     pub(crate) fn forget(&mut self, key: ShareKey) {
         let shares = self.by_job.get_mut(&key.job);
         match shares.and_then(|shares| shares.remove(&key.work)) {
-            Some(ShareResult::Refused(_)) => self.refused -= 1,
+            Some(ShareResult::Rejected(_)) => self.rejected -= 1,
             Some(ShareResult::Credited | ShareResult::Uncertain) => self.credited -= 1,
             None => {}
         }
@@ -267,7 +270,7 @@ impl SeenShares {
         {
             for result in entry.remove().into_values() {
                 match result {
-                    ShareResult::Refused(_) => self.refused -= 1,
+                    ShareResult::Rejected(_) => self.rejected -= 1,
                     ShareResult::Credited | ShareResult::Uncertain => self.credited -= 1,
                 }
             }
@@ -284,54 +287,54 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_credited_once_and_a_refusal_is_repeated() {
+    fn share_is_credited_once_and_rejection_is_remembered() {
         let mut seen = SeenShares::default();
         assert!(seen.credit(key(1, 7)));
         assert!(!seen.credit(key(1, 7)));
         assert!(seen.credit(key(2, 7)));
-        seen.refuse(key(2, 8), RejectReason::LowDifficulty);
-        assert_eq!(seen.find(key(2, 8)), Some(ShareResult::Refused(RejectReason::LowDifficulty)));
-        seen.doubt(key(1, 7));
+        seen.reject(key(2, 8), RejectReason::LowDifficulty);
+        assert_eq!(seen.find(key(2, 8)), Some(ShareResult::Rejected(RejectReason::LowDifficulty)));
+        seen.mark_uncertain(key(1, 7));
         assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Uncertain));
         seen.forget(key(2, 7));
         assert!(seen.credit(key(2, 7)));
     }
 
     #[test]
-    fn a_share_is_under_way_until_it_has_a_result_or_is_let_go() {
+    fn share_is_in_flight_until_it_has_a_result_or_is_released() {
         let mut seen = SeenShares::default();
         for number in 0..3 {
             seen.begin(key(1, number));
         }
         assert!(seen.credit(key(1, 0)));
-        seen.refuse(key(1, 1), RejectReason::Stale);
-        seen.let_go(key(1, 2));
-        assert!((0..3).all(|number| !seen.is_under_way(key(1, number))));
+        seen.reject(key(1, 1), RejectReason::Stale);
+        seen.release(key(1, 2));
+        assert!((0..3).all(|number| !seen.is_in_flight(key(1, number))));
         seen.begin(key(2, 0));
         seen.forget_jobs_before(3);
-        assert!(!seen.credit(key(2, 0)) && seen.under_way.is_empty());
+        assert!(!seen.credit(key(2, 0)) && seen.in_flight.is_empty());
     }
 
     #[test]
-    fn the_first_result_of_a_share_stays_and_is_counted_once() {
+    fn first_result_of_a_share_is_kept_and_counted_once() {
         let mut seen = SeenShares::default();
         assert!(seen.credit(key(1, 7)));
-        seen.refuse(key(1, 7), RejectReason::Stale);
+        seen.reject(key(1, 7), RejectReason::Stale);
         assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Credited));
-        seen.refuse(key(1, 8), RejectReason::Stale);
+        seen.reject(key(1, 8), RejectReason::Stale);
         assert!(!seen.credit(key(1, 8)));
-        assert_eq!((seen.credited, seen.refused), (1, 1));
+        assert_eq!((seen.credited, seen.rejected), (1, 1));
         seen.forget_jobs_before(2);
-        assert_eq!((seen.credited, seen.refused), (0, 0));
+        assert_eq!((seen.credited, seen.rejected), (0, 0));
     }
 
     #[test]
-    fn memory_is_bounded_and_comes_back_with_old_jobs() {
+    fn memory_is_bounded_and_freed_with_old_jobs() {
         let mut seen = SeenShares::default();
-        for number in 0..2 * REFUSED_MAX as u128 {
-            seen.refuse(key(1, number), RejectReason::LowDifficulty);
+        for number in 0..2 * REJECTED_MAX as u128 {
+            seen.reject(key(1, number), RejectReason::LowDifficulty);
         }
-        assert_eq!(seen.refused, REFUSED_MAX);
+        assert_eq!(seen.rejected, REJECTED_MAX);
         let mut number = u128::MAX;
         while seen.has_room() {
             assert!(seen.credit(key(1, number)));
@@ -341,6 +344,6 @@ mod tests {
         seen.forget_jobs_before(2);
         assert!(seen.has_room());
         assert!(!seen.credit(key(1, 0)), "a share of a forgotten job may be a duplicate");
-        assert_eq!((seen.credited, seen.refused, seen.by_job.len()), (0, 0, 0));
+        assert_eq!((seen.credited, seen.rejected, seen.by_job.len()), (0, 0, 0));
     }
 }

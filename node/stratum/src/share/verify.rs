@@ -3,7 +3,7 @@
 //! The hashing threads are the pool's scarcest resource and its largest attack surface. They are OS
 //! threads outside the network runtime, each with its own hasher. Tasks wait in a [`FairQueue`], so
 //! a flood mostly delays its own sender (guarantee P9, tested in `fair_queue` and by
-//! `a_flood_does_not_keep_others_from_their_answers`).
+//! `share_flood_does_not_starve_other_miners`).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Share;
-use super::answers::{Answers, DUPLICATE, low_difficulty};
 use super::blocks::FoundBlocks;
-use super::fair_queue::{FairQueue, Lane, Pushed};
+use super::fair_queue::{FairQueue, Lane, PushResult};
+use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use crate::error::StratumError;
-use crate::metrics::{Metrics, level};
+use crate::metrics::{Metrics, gauge_value};
 
 const BUSY: &str = "the pool is busy, the share was not checked";
 const BUSY_FOR_ADDRESS: &str =
@@ -29,7 +29,7 @@ const BUSY_FOR_ADDRESS: &str =
 
 /// Creates one thread's task handler. It is called on that thread, so that each thread owns its
 /// hasher.
-pub(crate) type Verify<T> = Arc<dyn Fn() -> Box<dyn FnMut(T)> + Send + Sync>;
+pub(crate) type VerifyFactory<T> = Arc<dyn Fn() -> Box<dyn FnMut(T)> + Send + Sync>;
 
 /// A share and the data that its coin needs to verify it.
 pub(crate) struct Task<C: Mining> {
@@ -40,7 +40,7 @@ pub(crate) struct Task<C: Mining> {
 
 /// Limits of the verification queue.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Bounds {
+pub(crate) struct QueueLimits {
     /// Maximum total number of tasks.
     pub(crate) queue_max: usize,
     /// Maximum number of tasks per IP address.
@@ -49,7 +49,7 @@ pub(crate) struct Bounds {
 
 /// The queue limit that was reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Crowded {
+pub(crate) enum QueueFull {
     /// The queue is full, or the task was evicted.
     Node,
     /// The task's IP address has reached its limit.
@@ -65,7 +65,7 @@ pub(crate) struct Verifier<T> {
 struct Shared<T> {
     state: Mutex<State<T>>,
     wake: Condvar,
-    verify: Verify<T>,
+    verify: VerifyFactory<T>,
     metrics: Metrics,
     /// The number of queued tasks.
     load: Arc<AtomicUsize>,
@@ -79,16 +79,16 @@ struct State<T> {
 impl<T> Verifier<T> {
     pub(crate) fn start(
         threads: usize,
-        bounds: Bounds,
+        limits: QueueLimits,
         metrics: Metrics,
         load: Arc<AtomicUsize>,
-        verify: Verify<T>,
+        verify: VerifyFactory<T>,
     ) -> Result<Self, StratumError>
     where
         T: Send + 'static,
     {
         let state = State {
-            queue: FairQueue::new(bounds.queue_max, bounds.per_source_max),
+            queue: FairQueue::new(limits.queue_max, limits.per_source_max),
             is_stopping: false,
         };
         let shared = Arc::new(Shared {
@@ -111,18 +111,20 @@ impl<T> Verifier<T> {
     }
 
     /// Queues a task. If there is no room, returns the rejected task, which may be an evicted one.
-    pub(crate) fn push(&self, lane: Lane, task: T) -> Option<(T, Crowded)> {
+    pub(crate) fn push(&self, lane: Lane, task: T) -> Option<(T, QueueFull)> {
         let pushed = {
             let mut state = self.shared.state.lock();
             let pushed = state.queue.push(lane, (task, std::time::Instant::now()));
-            self.shared.tell_depth(state.queue.len());
+            self.shared.report_depth(state.queue.len());
             pushed
         };
         self.shared.wake.notify_one();
         match pushed {
-            Pushed::Queued => None,
-            Pushed::Displaced((task, _)) | Pushed::Full((task, _)) => Some((task, Crowded::Node)),
-            Pushed::SourceFull((task, _)) => Some((task, Crowded::Source)),
+            PushResult::Queued => None,
+            PushResult::Displaced((task, _)) | PushResult::Full((task, _)) => {
+                Some((task, QueueFull::Node))
+            }
+            PushResult::SourceFull((task, _)) => Some((task, QueueFull::Source)),
         }
     }
 
@@ -161,16 +163,16 @@ impl<T> Shared<T> {
         }
     }
 
-    fn tell_depth(&self, waiting: usize) {
+    fn report_depth(&self, waiting: usize) {
         self.load.store(waiting, Ordering::Relaxed);
-        self.metrics.verification_queue.set(level(waiting));
+        self.metrics.verification_queue.set(gauge_value(waiting));
     }
 
     fn next(&self) -> Option<(T, std::time::Instant)> {
         let mut state = self.state.lock();
         loop {
             if let Some(task) = state.queue.pop() {
-                self.tell_depth(state.queue.len());
+                self.report_depth(state.queue.len());
                 return Some(task);
             }
             if state.is_stopping {
@@ -183,7 +185,7 @@ impl<T> Shared<T> {
 
 /// Determines the result of each share. Runs on the verifier threads, and blocks only for hashing.
 pub(crate) struct Validator<C> {
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) responder: Arc<Responder>,
     pub(crate) credit: mpsc::Sender<Share>,
     pub(crate) blocks: Arc<FoundBlocks>,
     pub(crate) coin: Arc<C>,
@@ -194,7 +196,7 @@ pub(crate) struct Validator<C> {
 impl<C: Mining> Validator<C> {
     /// Hashes a share and passes it to the next stage.
     pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) {
-        let (metrics, started) = (&self.answers.metrics, std::time::Instant::now());
+        let (metrics, started) = (&self.responder.metrics, std::time::Instant::now());
         let hashed = C::hash(hasher, &task.job, &task.work);
         // A failure says nothing about the node's capacity, which is derived from this histogram.
         if !matches!(hashed, Err(HashError::Unavailable(_))) {
@@ -203,11 +205,11 @@ impl<C: Mining> Validator<C> {
         match hashed {
             Ok(hash) => self.validate(task, &hash),
             Err(HashError::Invalid(message)) => {
-                self.refuse_for_good(task.share, RejectReason::Malformed, message);
+                self.reject_permanently(task.share, RejectReason::Malformed, message);
             }
             Err(HashError::Unavailable(message)) => {
-                metrics.abuse.verification_refused.of("hasher").inc();
-                self.refuse_for_now(task.share, RejectReason::Overloaded, message);
+                metrics.abuse.verification_rejected.of("hasher").inc();
+                self.reject_temporarily(task.share, RejectReason::Overloaded, message);
             }
         }
     }
@@ -218,7 +220,7 @@ impl<C: Mining> Validator<C> {
     fn validate(&self, Task { share, job, work }: Task<C>, hash: &[u8; 32]) {
         if self.coin.is_block(&job, hash) {
             if let Some(share) = self.remember(share) {
-                let submissions = self.answers.metrics.block_submissions.clone();
+                let submissions = self.responder.metrics.block_submissions.clone();
                 let count = Box::new(move |result: &'static str| submissions.of(result).inc());
                 self.blocks.found(share, self.coin.block(&job, &work, count));
             }
@@ -231,49 +233,49 @@ impl<C: Mining> Validator<C> {
                 achieved = %C::difficulty_of(hash),
                 "difficulty too low"
             );
-            let message = low_difficulty(share.difficulty);
-            return self.refuse_for_good(share, RejectReason::LowDifficulty, message);
+            let message = low_difficulty_message(share.difficulty);
+            return self.reject_permanently(share, RejectReason::LowDifficulty, message);
         }
-        self.trust(share, &job);
+        self.credit_if_fresh(share, &job);
     }
 
     /// Queues a share for crediting, unless it is stale. Its difficulty has been verified, or is
     /// assumed in benchmarks.
-    pub(crate) fn trust(&self, share: Share, job: &C::Job) {
-        if share.heights_late > self.answers.grace_heights {
-            let message = self.answers.stale(share.heights_late);
-            return self.refuse_for_good(share, RejectReason::Stale, message);
+    pub(crate) fn credit_if_fresh(&self, share: Share, job: &C::Job) {
+        if share.heights_late > self.responder.grace_heights {
+            let message = self.responder.stale_message(share.heights_late);
+            return self.reject_permanently(share, RejectReason::Stale, message);
         }
-        if let Some(message) = self.coin.withdrawal(job) {
-            return self.refuse_for_now(share, RejectReason::Stale, message);
+        if let Some(message) = self.coin.withdrawal_reason(job) {
+            return self.reject_temporarily(share, RejectReason::Stale, message);
         }
         if let Some(share) = self.remember(share)
             && let Err(no_room) = self.credit.try_send(share)
         {
             let share = no_room.into_inner();
             share.seen_shares().forget(share.key);
-            self.refuse_for_now(share, RejectReason::Overloaded, BUSY);
+            self.reject_temporarily(share, RejectReason::Overloaded, BUSY);
         }
     }
 
     /// Rejects a share that does not fit into the verification queue.
-    pub(crate) fn refuse_crowded(&self, share: Share, crowded: Crowded) {
-        let (bound, message) = match crowded {
-            Crowded::Node => ("node", BUSY),
-            Crowded::Source => ("ip", BUSY_FOR_ADDRESS),
+    pub(crate) fn reject_queue_full(&self, share: Share, full: QueueFull) {
+        let (bound, message) = match full {
+            QueueFull::Node => ("node", BUSY),
+            QueueFull::Source => ("ip", BUSY_FOR_ADDRESS),
         };
-        let refused = &self.answers.metrics.abuse.verification_refused;
-        refused.of(bound).inc();
-        share.seen_shares().let_go(share.key);
+        let rejected = &self.responder.metrics.abuse.verification_rejected;
+        rejected.of(bound).inc();
+        share.seen_shares().release(share.key);
         share.client.note_unverified(share.difficulty);
-        self.answers.refuse(share, RejectReason::Overloaded, message);
+        self.responder.reject(share, RejectReason::Overloaded, message);
     }
 
     /// Rejects a share for a reason that is not its fault, so that it may be resubmitted.
-    fn refuse_for_now(&self, share: Share, reason: RejectReason, message: &str) {
-        share.seen_shares().let_go(share.key);
+    fn reject_temporarily(&self, share: Share, reason: RejectReason, message: &str) {
+        share.seen_shares().release(share.key);
         share.client.hold_difficulty();
-        self.answers.refuse(share, reason, message);
+        self.responder.reject(share, reason, message);
     }
 
     /// Marks the share as credited and records it as evidence of the worker's hashrate. A duplicate
@@ -283,7 +285,7 @@ impl<C: Mining> Validator<C> {
         share.waiting_since = Instant::now();
         let is_new = share.seen_shares().credit(share.key);
         if !is_new {
-            self.answers.refuse(share, RejectReason::Duplicate, DUPLICATE);
+            self.responder.reject(share, RejectReason::Duplicate, DUPLICATE);
             return None;
         }
         if let Some(vardiff) = &mut *share.client.vardiff.lock() {
@@ -294,9 +296,9 @@ impl<C: Mining> Validator<C> {
 
     /// Rejects a share and remembers the reason, so that a resubmission is rejected without
     /// hashing.
-    fn refuse_for_good(&self, share: Share, reason: RejectReason, message: impl Into<String>) {
-        share.seen_shares().refuse(share.key, reason);
-        self.answers.refuse(share, reason, message);
+    fn reject_permanently(&self, share: Share, reason: RejectReason, message: impl Into<String>) {
+        share.seen_shares().reject(share.key, reason);
+        self.responder.reject(share, reason, message);
     }
 }
 
@@ -306,25 +308,25 @@ mod tests {
     use crate::testing::{self, WITHDRAWN};
 
     #[tokio::test]
-    async fn work_on_a_withdrawn_job_is_not_paid_and_not_remembered() {
+    async fn share_for_a_withdrawn_job_is_rejected_and_not_remembered() {
         let (_server, context) = testing::server().await;
-        let (client, mut answers) = testing::client(&context);
+        let (client, mut responder) = testing::client(&context);
         context.coin.withdraw();
         let task = testing::task(&context, &client, 0);
         let key = task.share.key;
         client.seen_shares.lock().begin(key);
-        context.validator.trust(task.share, &task.job);
-        let answer = answers.recv().await.unwrap();
-        assert_eq!(answer.result.unwrap_err().message, WITHDRAWN);
+        context.validator.credit_if_fresh(task.share, &task.job);
+        let response = responder.recv().await.unwrap();
+        assert_eq!(response.result.unwrap_err().message, WITHDRAWN);
         let seen_shares = client.seen_shares.lock();
-        assert!(!seen_shares.is_under_way(key) && seen_shares.find(key).is_none());
+        assert!(!seen_shares.is_in_flight(key) && seen_shares.find(key).is_none());
     }
 
     #[test]
-    fn a_panic_costs_its_own_task_and_its_hasher_and_what_is_queued_is_hashed() {
+    fn panic_drops_one_task_and_recreates_the_hasher() {
         let done = Arc::new(Mutex::new(Vec::new()));
         let sink = done.clone();
-        let verify: Verify<u64> = Arc::new(move || {
+        let verify: VerifyFactory<u64> = Arc::new(move || {
             let (sink, mut hashes) = (sink.clone(), 0);
             Box::new(move |task| {
                 hashes += 1;
@@ -333,8 +335,8 @@ mod tests {
             })
         });
         let metrics = testing::metrics();
-        let bounds = Bounds { queue_max: 10, per_source_max: 10 };
-        let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
+        let limits = QueueLimits { queue_max: 10, per_source_max: 10 };
+        let verifier = Verifier::start(1, limits, metrics, Arc::default(), verify).unwrap();
         for connection in 0..4 {
             let lane = Lane {
                 connection,

@@ -15,8 +15,8 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Answer, Arrival, Client, Coin, Context, Handler, LineSession, Next, Protocol, Refusal,
-    RequestId, SubmittedShare,
+    Client, Coin, Context, Handler, IncomingConnection, LineSession, Next, Protocol, RequestId,
+    RequestRejection, ShareResponse, SubmittedShare,
 };
 
 pub(crate) const WITHDRAWN: &str = "unsupported fork";
@@ -85,7 +85,7 @@ impl Mining for TestCoin {
     fn heights_late(&self, _: &TestJob) -> u64 {
         0
     }
-    fn withdrawal(&self, _: &TestJob) -> Option<&'static str> {
+    fn withdrawal_reason(&self, _: &TestJob) -> Option<&'static str> {
         self.job.borrow().is_none().then_some(WITHDRAWN)
     }
     fn fingerprint(work: &u64) -> u128 {
@@ -141,13 +141,13 @@ impl Coin for TestCoin {
 struct Port(Arc<Context<TestCoin>>);
 
 impl Handler for Port {
-    fn farewell(&self, message: &str) -> BytesMut {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         format!("error {message}\n").as_str().into()
     }
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
         let context = self.0.clone();
         Box::pin(
-            context.serve_lines(arrival, |client, _| Box::new(Session { client, difficulty: 0 })),
+            context.serve_lines(incoming, |client, _| Box::new(Session { client, difficulty: 0 })),
         )
     }
 }
@@ -158,12 +158,12 @@ struct Session {
 }
 
 impl Session {
-    fn request(&self, line: &str, context: &Context<TestCoin>) -> Result<(), Refusal> {
+    fn request(&self, line: &str, context: &Context<TestCoin>) -> Result<(), RequestRejection> {
         let client = &self.client;
         match line.split_once(' ') {
             Some(("login", user)) => {
-                let grant = context.authorize(user, None, None, client.visitor())?;
-                grant.take_effect(client, Protocol::STRATUM);
+                let grant = context.authorize(user, None, None, client.info())?;
+                grant.apply(client, Protocol::STRATUM);
                 Ok(())
             }
             Some(("share", work)) => {
@@ -185,15 +185,15 @@ impl LineSession<TestCoin> for Session {
         self.client.is_authorized()
     }
     fn line(&mut self, line: &str, context: &Context<TestCoin>, out: &mut BytesMut) -> Next {
-        if let Err(refusal) = self.request(line, context) {
-            self.last_word(&refusal.message, out);
+        if let Err(rejection) = self.request(line, context) {
+            self.close_message(&rejection.message, out);
         }
         Next::Continue
     }
-    fn answer(&self, answer: Answer, out: &mut BytesMut) {
-        match answer.result {
+    fn response(&self, response: ShareResponse, out: &mut BytesMut) {
+        match response.result {
             Ok(()) => out.extend_from_slice(b"ok\n"),
-            Err(refusal) => self.last_word(&refusal.message, out),
+            Err(rejection) => self.close_message(&rejection.message, out),
         }
     }
     fn job(&mut self, job: &Arc<TestJob>, context: &Context<TestCoin>, out: &mut BytesMut) {
@@ -204,14 +204,14 @@ impl LineSession<TestCoin> for Session {
         true
     }
     fn jobs_withdrawn(&mut self, _: &Context<TestCoin>, out: &mut BytesMut) -> Next {
-        self.last_word(WITHDRAWN, out);
+        self.close_message(WITHDRAWN, out);
         Next::Close("withdrawn")
     }
     fn redirect(&self, _: &Context<TestCoin>, out: &mut BytesMut) {
         out.extend_from_slice(b"reconnect\n");
     }
     fn ping(&self, _: &mut BytesMut) {}
-    fn last_word(&self, message: &str, out: &mut BytesMut) {
+    fn close_message(&self, message: &str, out: &mut BytesMut) {
         out.extend_from_slice(format!("error {message}\n").as_bytes());
     }
 }

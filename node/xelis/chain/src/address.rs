@@ -275,9 +275,7 @@ pub enum AddressError {
     UnknownKind(u8),
     /// The checksum is valid, but the payload has the wrong length.
     #[error("the address contains {bytes} bytes instead of 33")]
-    WrongLength {
-        bytes: usize,
-    },
+    WrongLength { bytes: usize },
     #[error("the address is longer than {max} characters")]
     TooLong {
         /// The limit, in bytes.

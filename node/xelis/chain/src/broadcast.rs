@@ -12,7 +12,7 @@ use tracing::debug;
 
 use crate::{
     BoxFuture,
-    daemon::{Daemon, SubmitBlockAnswer, SubmitTransactionAnswer},
+    daemon::{Daemon, SubmitBlockResponse, SubmitTransactionResponse},
     error::ChainError,
     header::BlockHeader,
 };
@@ -27,7 +27,7 @@ pub struct Recipient {
 /// One recipient's response.
 struct Reply<A> {
     is_trusted: bool,
-    answer: Result<A, ChainError>,
+    response: Result<A, ChainError>,
 }
 
 /// Sends a block to all recipients, and returns as soon as any of them accepts it. Otherwise an
@@ -44,15 +44,16 @@ pub async fn block(
     head_start: Duration,
     header: &BlockHeader,
     on_failure: impl Fn(usize, &ChainError),
-) -> Option<Result<SubmitBlockAnswer, ChainError>> {
+) -> Option<Result<SubmitBlockResponse, ChainError>> {
     let header = Arc::new(header.clone());
     let send = move |daemon: Arc<dyn Daemon>| -> BoxFuture<'static, _> {
         let header = header.clone();
         Box::pin(async move { daemon.submit_block(&header).await })
     };
-    let is_enough =
-        |reply: &Reply<SubmitBlockAnswer>| matches!(reply.answer, Ok(SubmitBlockAnswer::Accepted));
-    judge_block(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
+    let is_decisive = |reply: &Reply<SubmitBlockResponse>| {
+        matches!(reply.response, Ok(SubmitBlockResponse::Accepted))
+    };
+    select_block_response(send_to_all(recipients, head_start, send, is_decisive, on_failure).await)
 }
 
 /// Sends a transaction to all recipients. Responses from trusted recipients take precedence, and
@@ -69,16 +70,18 @@ pub async fn transaction(
     head_start: Duration,
     tx: &[u8],
     on_failure: impl Fn(usize, &ChainError),
-) -> Option<Result<SubmitTransactionAnswer, ChainError>> {
+) -> Option<Result<SubmitTransactionResponse, ChainError>> {
     let tx: Arc<[u8]> = tx.into();
     let send = move |daemon: Arc<dyn Daemon>| -> BoxFuture<'static, _> {
         let tx = tx.clone();
         Box::pin(async move { daemon.submit_transaction(&tx).await })
     };
-    let is_enough = |reply: &Reply<SubmitTransactionAnswer>| {
-        reply.is_trusted && matches!(reply.answer, Ok(SubmitTransactionAnswer::Accepted))
+    let is_decisive = |reply: &Reply<SubmitTransactionResponse>| {
+        reply.is_trusted && matches!(reply.response, Ok(SubmitTransactionResponse::Accepted))
     };
-    judge_transaction(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
+    select_transaction_response(
+        send_to_all(recipients, head_start, send, is_decisive, on_failure).await,
+    )
 }
 
 /// Returns the responses up to the first decisive one, or all of them.
@@ -86,13 +89,13 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
     recipients: Vec<Recipient>,
     head_start: Duration,
     send: impl Fn(Arc<dyn Daemon>) -> BoxFuture<'static, Result<A, ChainError>>,
-    is_enough: impl Fn(&Reply<A>) -> bool,
+    is_decisive: impl Fn(&Reply<A>) -> bool,
     on_failure: impl Fn(usize, &ChainError),
 ) -> Vec<Reply<A>> {
     let (replies, mut inbox) = mpsc::channel(recipients.len().max(1));
     let (first_is_busy, go) = watch::channel(());
     let mut first_is_busy = Some(first_is_busy);
-    for (place, recipient) in recipients.into_iter().enumerate() {
+    for (index, recipient) in recipients.into_iter().enumerate() {
         let Recipient { daemon, is_trusted } = recipient;
         let sending = send(daemon);
         let replies = replies.clone();
@@ -103,22 +106,22 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
                 // Completes when the first recipient has responded and its sender is dropped.
                 let _ = time::timeout(head_start, go.changed()).await;
             }
-            let answer = sending.await;
+            let response = sending.await;
             drop(busy);
             // The receiver is dropped after a decisive response.
-            let _ = replies.send((place, Reply { is_trusted, answer })).await;
+            let _ = replies.send((index, Reply { is_trusted, response })).await;
         });
     }
     drop(replies);
     let mut collected = Vec::new();
-    while let Some((place, reply)) = inbox.recv().await {
-        debug!(place, answer = ?reply.answer, "broadcast response");
-        if let Err(error) = &reply.answer {
-            on_failure(place, error);
+    while let Some((index, reply)) = inbox.recv().await {
+        debug!(place = index, answer = ?reply.response, "broadcast response");
+        if let Err(error) = &reply.response {
+            on_failure(index, error);
         }
-        let enough = is_enough(&reply);
+        let is_done = is_decisive(&reply);
         collected.push(reply);
-        if enough {
+        if is_done {
             break;
         }
     }
@@ -128,19 +131,19 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
 /// Selects the overall response to a block. Any acceptance wins. A call with an unknown outcome
 /// outranks a rejection, because one daemon may store a block that another rejects. For the same
 /// reason, a temporary rejection outranks a permanent one.
-fn judge_block(
-    replies: Vec<Reply<SubmitBlockAnswer>>,
-) -> Option<Result<SubmitBlockAnswer, ChainError>> {
-    let rank = |reply: &Reply<SubmitBlockAnswer>| match &reply.answer {
-        Ok(SubmitBlockAnswer::Accepted) => 0,
-        Ok(SubmitBlockAnswer::AlreadyInChain) => 1,
+fn select_block_response(
+    replies: Vec<Reply<SubmitBlockResponse>>,
+) -> Option<Result<SubmitBlockResponse, ChainError>> {
+    let rank = |reply: &Reply<SubmitBlockResponse>| match &reply.response {
+        Ok(SubmitBlockResponse::Accepted) => 0,
+        Ok(SubmitBlockResponse::AlreadyInChain) => 1,
         Err(error) if error.is_ambiguous() => 2,
-        Ok(refused) if refused.may_be_taken_later() => 3,
+        Ok(rejected) if rejected.is_retryable() => 3,
         Err(ChainError::Rpc { .. }) => 4,
-        Ok(SubmitBlockAnswer::Refused { .. }) => 5,
+        Ok(SubmitBlockResponse::Rejected { .. }) => 5,
         Err(_) => 6,
     };
-    replies.into_iter().min_by_key(rank).map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.response)
 }
 
 /// Selects the overall response to a transaction.
@@ -149,33 +152,33 @@ fn judge_block(
 /// Among them, the response that gives the most reason to keep waiting wins, because a rejection
 /// may cause another variant to be signed. This includes an unknown outcome: that daemon then loses
 /// its trust, so a retry gets the response of the others.
-fn judge_transaction(
-    replies: Vec<Reply<SubmitTransactionAnswer>>,
-) -> Option<Result<SubmitTransactionAnswer, ChainError>> {
-    use SubmitTransactionAnswer as Answer;
+fn select_transaction_response(
+    replies: Vec<Reply<SubmitTransactionResponse>>,
+) -> Option<Result<SubmitTransactionResponse, ChainError>> {
+    use SubmitTransactionResponse as Answer;
     const FAILED: u8 = 7;
     let rank = |reply: &Reply<Answer>| {
-        let by_answer = match &reply.answer {
+        let response_rank = match &reply.response {
             Ok(Answer::Accepted) => 0,
             Ok(Answer::AlreadyExecuted) => 1,
             Ok(Answer::AlreadyPending) => 2,
             Err(error) if error.is_ambiguous() => 3,
             Ok(Answer::TryLater { .. }) => 4,
             Ok(Answer::NonceConflict { .. }) => 5,
-            Ok(Answer::Refused { .. }) => 6,
+            Ok(Answer::Rejected { .. }) => 6,
             Err(_) => FAILED,
         };
-        let is_believed = reply.is_trusted && by_answer != FAILED;
-        (!is_believed, by_answer)
+        let is_authoritative = reply.is_trusted && response_rank != FAILED;
+        (!is_authoritative, response_rank)
     };
-    replies.into_iter().min_by_key(rank).map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.response)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn lost() -> ChainError {
+    fn timed_out() -> ChainError {
         ChainError::TimedOut { endpoint: "daemon a".into(), method: "submit", timeout_ms: 1 }
     }
 
@@ -184,7 +187,7 @@ mod tests {
             endpoint: "daemon a".into(),
             method: "submit",
             status: 401,
-            answer: String::new(),
+            response: String::new(),
         }
     }
 
@@ -200,47 +203,50 @@ mod tests {
 
     fn replies<A>(replies: Vec<(bool, Result<A, ChainError>)>) -> Vec<Reply<A>> {
         let replies = replies.into_iter();
-        replies.map(|(is_trusted, answer)| Reply { is_trusted, answer }).collect()
+        replies.map(|(is_trusted, response)| Reply { is_trusted, response }).collect()
     }
 
     #[test]
-    fn a_block_accepted_anywhere_is_accepted_and_an_open_outcome_is_never_a_refusal() {
-        use SubmitBlockAnswer::{Accepted, AlreadyInChain, Refused};
-        let refused = || Refused { kind: "KIND".into(), message: "text".into() };
-        let judge = |given| judge_block(replies(given)).expect("there are replies");
-        let all = judge(vec![(true, Ok(refused())), (false, Ok(Accepted)), (true, Err(lost()))]);
+    fn block_acceptance_and_unknown_outcome_outrank_rejection() {
+        use SubmitBlockResponse::{Accepted, AlreadyInChain, Rejected};
+        let rejected = || Rejected { kind: "KIND".into(), message: "text".into() };
+        let select =
+            |responses| select_block_response(replies(responses)).expect("there are replies");
+        let all =
+            select(vec![(true, Ok(rejected())), (false, Ok(Accepted)), (true, Err(timed_out()))]);
         assert_eq!(all.ok(), Some(Accepted));
-        let stored = judge(vec![(true, Err(lost())), (true, Ok(AlreadyInChain))]);
+        let stored = select(vec![(true, Err(timed_out())), (true, Ok(AlreadyInChain))]);
         assert_eq!(stored.ok(), Some(AlreadyInChain));
-        let open = judge(vec![(true, Ok(refused())), (true, Err(lost()))]);
-        assert!(open.is_err_and(|error| error.is_ambiguous()));
-        let clear = judge(vec![(true, Err(denied())), (true, Ok(refused()))]);
-        assert_eq!(clear.ok(), Some(refused()));
-        let last = || Refused { kind: "INVALID_DIFFICULTY".into(), message: String::new() };
-        let lagging = judge(vec![(true, Ok(last())), (true, Ok(refused()))]);
-        assert_eq!(lagging.ok(), Some(refused()), "it may be taken later");
-        let failing = judge(vec![(true, Ok(last())), (true, Err(broken()))]);
+        let ambiguous = select(vec![(true, Ok(rejected())), (true, Err(timed_out()))]);
+        assert!(ambiguous.is_err_and(|error| error.is_ambiguous()));
+        let clear = select(vec![(true, Err(denied())), (true, Ok(rejected()))]);
+        assert_eq!(clear.ok(), Some(rejected()));
+        let permanent = || Rejected { kind: "INVALID_DIFFICULTY".into(), message: String::new() };
+        let lagging = select(vec![(true, Ok(permanent())), (true, Ok(rejected()))]);
+        assert_eq!(lagging.ok(), Some(rejected()), "it may be taken later");
+        let failing = select(vec![(true, Ok(permanent())), (true, Err(broken()))]);
         assert!(failing.is_err(), "so may one that a daemon failed to look at");
-        let certain = judge(vec![(true, Err(denied())), (true, Ok(last()))]);
-        assert_eq!(certain.ok(), Some(last()));
-        assert!(judge_block(Vec::new()).is_none());
+        let certain = select(vec![(true, Err(denied())), (true, Ok(permanent()))]);
+        assert_eq!(certain.ok(), Some(permanent()));
+        assert!(select_block_response(Vec::new()).is_none());
     }
 
     #[test]
-    fn a_transaction_is_judged_by_the_trusted_with_the_most_patience() {
-        use SubmitTransactionAnswer::{Accepted, Refused, TryLater};
-        let refused = || Refused { kind: "KIND".into(), message: "text".into() };
+    fn most_conservative_trusted_transaction_response_wins() {
+        use SubmitTransactionResponse::{Accepted, Rejected, TryLater};
+        let rejected = || Rejected { kind: "KIND".into(), message: "text".into() };
         let try_later = || TryLater { kind: "KIND".into(), message: "text".into() };
-        let judge = |given| judge_transaction(replies(given)).expect("there are replies");
-        let lagging = judge(vec![(true, Ok(refused())), (false, Ok(Accepted))]);
-        assert_eq!(lagging.ok(), Some(refused()));
-        let patient = judge(vec![(true, Ok(refused())), (true, Ok(try_later()))]);
-        assert_eq!(patient.ok(), Some(try_later()));
-        let open = judge(vec![(true, Ok(refused())), (true, Err(lost()))]);
-        assert!(open.is_err_and(|error| error.is_ambiguous()));
-        let hanging = judge(vec![(true, Ok(refused())), (false, Err(lost()))]);
-        assert_eq!(hanging.ok(), Some(refused()));
-        let only_others = judge(vec![(true, Err(denied())), (false, Ok(Accepted))]);
+        let select =
+            |responses| select_transaction_response(replies(responses)).expect("there are replies");
+        let lagging = select(vec![(true, Ok(rejected())), (false, Ok(Accepted))]);
+        assert_eq!(lagging.ok(), Some(rejected()));
+        let retry = select(vec![(true, Ok(rejected())), (true, Ok(try_later()))]);
+        assert_eq!(retry.ok(), Some(try_later()));
+        let ambiguous = select(vec![(true, Ok(rejected())), (true, Err(timed_out()))]);
+        assert!(ambiguous.is_err_and(|error| error.is_ambiguous()));
+        let hanging = select(vec![(true, Ok(rejected())), (false, Err(timed_out()))]);
+        assert_eq!(hanging.ok(), Some(rejected()));
+        let only_others = select(vec![(true, Err(denied())), (false, Ok(Accepted))]);
         assert_eq!(only_others.ok(), Some(Accepted));
     }
 }

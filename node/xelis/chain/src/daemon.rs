@@ -7,8 +7,8 @@ use raftpool_pow::Difficulty;
 
 use crate::{BoxFuture, error::ChainError, hash::Hash, network::Network};
 
-pub use mining::{MiningDaemon, SubmitBlockAnswer, Template};
-pub use payouts::{Execution, ORDERED_BLOCKS_MAX, PayoutDaemon, SubmitTransactionAnswer};
+pub use mining::{MiningDaemon, SubmitBlockResponse, Template};
+pub use payouts::{Execution, ORDERED_BLOCKS_MAX, PayoutDaemon, SubmitTransactionResponse};
 
 /// One daemon, or a list of them with failover.
 pub trait Daemon: MiningDaemon + PayoutDaemon {}

@@ -10,7 +10,7 @@ use crate::{
     address::Address,
     daemon::{
         ChainBlock, ChainInfo, ChainReader, Execution, MiningDaemon, PayoutDaemon,
-        SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template,
+        SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
     },
     error::ChainError,
     hash::Hash,
@@ -19,13 +19,14 @@ use crate::{
     rpc::{RpcClient, UNSPECIFIED},
 };
 
-mod answer;
-mod look;
-mod refusal;
+mod lookup;
+mod rejection;
+mod response;
 mod reward;
 
-use answer::{
-    BlockAnswer, InfoAnswer, NonceAnswer, NonceEntry, P2pAnswer, Presence, TemplateAnswer,
+use response::{
+    BlockResponse, HasNonceResponse, InfoResponse, NonceEntry, NonceResponse, P2pResponse,
+    TemplateResponse,
 };
 use reward::LastReward;
 
@@ -64,7 +65,7 @@ impl DaemonClient {
     }
 
     async fn read_info(&self) -> Result<ChainInfo, ChainError> {
-        let info = self.rpc.read("get_info", Value::Null, InfoAnswer::read).await?;
+        let info = self.rpc.read("get_info", Value::Null, InfoResponse::read).await?;
         if info.network != self.network {
             return Err(ChainError::WrongNetwork {
                 endpoint: self.rpc.endpoint().to_owned(),
@@ -79,49 +80,49 @@ impl DaemonClient {
     /// Returns the miner reward for a template. Health checks refresh the cached value every few
     /// seconds; otherwise the request has a short deadline, so that it does not delay the template.
     async fn reward_atomic(&self) -> u64 {
-        if let Some(reward_atomic) = self.reward.known_for(REWARD_FRESH) {
+        if let Some(reward_atomic) = self.reward.get_within(REWARD_FRESH) {
             return reward_atomic;
         }
         match time::timeout(REWARD_DEADLINE, self.read_info()).await {
             Ok(Ok(info)) => info.miner_reward_atomic,
-            Ok(Err(_)) | Err(_) => self.reward.known_for(REWARD_AGE_MAX).unwrap_or(0),
+            Ok(Err(_)) | Err(_) => self.reward.get_within(REWARD_AGE_MAX).unwrap_or(0),
         }
     }
 
     async fn read_sync_status(&self) -> Result<SyncStatus, ChainError> {
-        match self.rpc.read("p2p_status", Value::Null, P2pAnswer::read).await {
+        match self.rpc.read("p2p_status", Value::Null, P2pResponse::read).await {
             // The method has no parameters that could be invalid, so the error means that P2P is
             // disabled.
-            Err(error) if refusal::is_judgement(&error) => Ok(SyncStatus {
+            Err(error) if rejection::rejects_input(&error) => Ok(SyncStatus {
                 our_topoheight: self.rpc.call("get_topoheight", Value::Null).await?,
                 best_topoheight: None,
                 peers: 0,
             }),
-            answer => answer,
+            response => response,
         }
     }
 
     async fn read_template(&self, pool: &Address) -> Result<Template, ChainError> {
         let params = json!({"address": pool.as_str()});
-        let read = |answer: TemplateAnswer| answer.read(pool);
+        let read = |response: TemplateResponse| response.read(pool);
         let template = self.rpc.read("get_block_template", params, read).await?;
         Ok(Template { miner_reward_atomic: self.reward_atomic().await, ..template })
     }
 
-    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
+    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockResponse, ChainError> {
         let params = json!({"block_template": hex::encode(header.encode())});
         match self.rpc.read("submit_block", params, expect_true).await {
-            Ok(()) => Ok(SubmitBlockAnswer::Accepted),
-            Err(error) if refusal::is_judgement(&error) => {
-                let (kind, message) = refusal::words(&error);
+            Ok(()) => Ok(SubmitBlockResponse::Accepted),
+            Err(error) if rejection::rejects_input(&error) => {
+                let (kind, message) = rejection::kind_and_message(&error);
                 // The error kind is lost when the daemon wraps the error, so look the block up
                 // instead.
                 let is_known = kind == "ALREADY_IN_CHAIN"
                     || kind == UNSPECIFIED
                         && matches!(self.read_block(header.block_hash()).await, Ok(Some(_)));
                 Ok(match is_known {
-                    true => SubmitBlockAnswer::AlreadyInChain,
-                    false => SubmitBlockAnswer::Refused { kind, message },
+                    true => SubmitBlockResponse::AlreadyInChain,
+                    false => SubmitBlockResponse::Rejected { kind, message },
                 })
             }
             Err(error) => Err(error),
@@ -134,14 +135,14 @@ impl DaemonClient {
         last: u64,
     ) -> Result<Vec<ChainBlock>, ChainError> {
         let params = json!({"start_topoheight": first, "end_topoheight": last});
-        let read = |blocks: Vec<BlockAnswer>| {
-            let asked = first..=last;
+        let read = |blocks: Vec<BlockResponse>| {
+            let requested = first..=last;
             let count = blocks.len();
             if u64::try_from(count).ok() != last.checked_sub(first).and_then(|n| n.checked_add(1)) {
                 return Err(format!("{count} blocks from {first} to {last}"));
             }
-            let placed = asked.zip(blocks);
-            placed.map(|(topoheight, block)| block.read_at(topoheight)).collect()
+            let indexed = requested.zip(blocks);
+            indexed.map(|(topoheight, block)| block.read_at(topoheight)).collect()
         };
         self.rpc.read("get_blocks_range_by_topoheight", params, read).await
     }
@@ -149,11 +150,11 @@ impl DaemonClient {
     /// Returns the account's newest nonce entry; `None` if it has never had one.
     async fn read_nonce(&self, account: &Address) -> Result<Option<NonceEntry>, ChainError> {
         let params = json!({"address": account.as_str()});
-        let presence: Presence = self.rpc.call("has_nonce", params.clone()).await?;
+        let presence: HasNonceResponse = self.rpc.call("has_nonce", params.clone()).await?;
         if !presence.exist {
             return Ok(None);
         }
-        let read = |newest: NonceAnswer| newest.read(None).map(Some);
+        let read = |newest: NonceResponse| newest.read(None).map(Some);
         self.rpc.read("get_nonce", params, read).await
     }
 
@@ -172,26 +173,26 @@ impl DaemonClient {
                 return Ok(0);
             };
             let params = json!({"address": account.as_str(), "topoheight": previous});
-            let read = |older: NonceAnswer| older.read(Some(previous));
+            let read = |older: NonceResponse| older.read(Some(previous));
             entry = self.rpc.read("get_nonce_at_topoheight", params, read).await?;
         }
-        Err(ChainError::UnexpectedAnswer {
+        Err(ChainError::UnexpectedResponse {
             endpoint: self.rpc.endpoint().to_owned(),
             method: "get_nonce_at_topoheight",
             problem: format!("more than {NONCE_STEPS_MAX} entries above the stable topoheight"),
-            answer: format!("last entry at topoheight {}", entry.topoheight),
+            response: format!("last entry at topoheight {}", entry.topoheight),
         })
     }
 
-    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionAnswer, ChainError> {
+    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionResponse, ChainError> {
         let params = json!({"data": hex::encode(tx)});
         match self.rpc.read("submit_transaction", params, expect_true).await {
-            Ok(()) => Ok(SubmitTransactionAnswer::Accepted),
-            Err(error) if refusal::is_judgement(&error) => {
-                let (kind, message) = refusal::words(&error);
-                match refusal::of_transaction(kind.clone(), message.clone()) {
-                    Some(answer) => Ok(answer),
-                    None => Ok(self.judge_refused(tx, kind, message).await),
+            Ok(()) => Ok(SubmitTransactionResponse::Accepted),
+            Err(error) if rejection::rejects_input(&error) => {
+                let (kind, message) = rejection::kind_and_message(&error);
+                match rejection::transaction_response(kind.clone(), message.clone()) {
+                    Some(response) => Ok(response),
+                    None => Ok(self.classify_rejected(tx, kind, message).await),
                 }
             }
             Err(error) => Err(error),
@@ -200,8 +201,8 @@ impl DaemonClient {
 }
 
 /// Both submit methods return `true` or an error.
-fn expect_true(answer: Value) -> Result<(), String> {
-    if answer == json!(true) { Ok(()) } else { Err("expected true".to_owned()) }
+fn expect_true(response: Value) -> Result<(), String> {
+    if response == json!(true) { Ok(()) } else { Err("expected true".to_owned()) }
 }
 
 impl ChainReader for DaemonClient {
@@ -230,7 +231,7 @@ impl MiningDaemon for DaemonClient {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         Box::pin(self.send_block(header))
     }
 }
@@ -255,7 +256,7 @@ impl PayoutDaemon for DaemonClient {
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         Box::pin(self.send_transaction(tx))
     }
 

@@ -16,7 +16,7 @@ use crate::{
     broadcast::{self, Recipient},
     daemon::{
         ChainBlock, ChainInfo, ChainReader, Daemon, Execution, MiningDaemon, PayoutDaemon,
-        SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template,
+        SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
     },
     error::ChainError,
     hash::Hash,
@@ -27,7 +27,7 @@ use crate::{
 mod health;
 mod peers;
 
-use health::Board;
+use health::HealthTracker;
 pub use health::{DaemonHealth, HealthSettings};
 pub use peers::PeersNeeded;
 
@@ -44,7 +44,7 @@ const HEAD_START: Duration = Duration::from_millis(100);
 /// network is never used.
 pub struct DaemonSet {
     daemons: Vec<Arc<dyn Daemon>>,
-    board: Arc<Board>,
+    board: Arc<HealthTracker>,
     /// The daemon that provided each template, by work hash. That daemon is sure to know the
     /// template's transactions.
     sources: Mutex<VecDeque<(Hash, usize)>>,
@@ -72,7 +72,7 @@ impl DaemonSet {
         settings: HealthSettings,
     ) -> Arc<Self> {
         let names = daemons.iter().map(|daemon| daemon.name()).collect();
-        let board = Arc::new(Board::new(names, settings.behind_max));
+        let board = Arc::new(HealthTracker::new(names, settings.behind_max));
         let mut health_tasks = JoinSet::new();
         for (index, daemon) in daemons.iter().enumerate() {
             let watch = health::watch(board.clone(), index, daemon.clone(), network, settings);
@@ -97,13 +97,13 @@ impl DaemonSet {
     /// daemon's index.
     async fn read<'a, T>(
         &'a self,
-        ask: impl Fn(&'a dyn Daemon) -> BoxFuture<'a, Result<T, ChainError>>,
+        request: impl Fn(&'a dyn Daemon) -> BoxFuture<'a, Result<T, ChainError>>,
     ) -> Result<(usize, T), ChainError> {
         self.board.wait_until_checked().await;
         let mut first_error = None;
         for index in self.board.healthy() {
-            match ask(self.daemons[index].as_ref()).await {
-                Ok(answer) => return Ok((index, answer)),
+            match request(self.daemons[index].as_ref()).await {
+                Ok(response) => return Ok((index, response)),
                 Err(error) => {
                     self.board.note_failure(index, &error);
                     first_error.get_or_insert(error);
@@ -129,7 +129,7 @@ impl DaemonSet {
     /// one first.
     fn sending_order(&self, source: Option<usize>) -> Vec<usize> {
         let first = source.or(self.board.healthy().first().copied());
-        let mut order = self.board.on_the_network();
+        let mut order = self.board.on_same_network();
         order.sort_by_key(|index| Some(*index) != first);
         order
     }
@@ -143,7 +143,7 @@ impl DaemonSet {
         indexes.iter().map(recipient).collect()
     }
 
-    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
+    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockResponse, ChainError> {
         let work_hash = header.work_hash();
         let source = self
             .sources
@@ -152,16 +152,18 @@ impl DaemonSet {
             .find(|(known, _)| *known == work_hash)
             .map(|(_, index)| *index);
         let order = self.sending_order(source);
-        let note = |place: usize, error: &ChainError| self.board.note_failure(order[place], error);
+        let note =
+            |position: usize, error: &ChainError| self.board.note_failure(order[position], error);
         broadcast::block(self.as_recipients(&order), HEAD_START, header, note)
             .await
             .unwrap_or_else(|| Err(self.board.no_healthy_daemon()))
     }
 
-    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionAnswer, ChainError> {
+    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionResponse, ChainError> {
         self.board.wait_until_checked().await;
         let order = self.sending_order(None);
-        let note = |place: usize, error: &ChainError| self.board.note_failure(order[place], error);
+        let note =
+            |position: usize, error: &ChainError| self.board.note_failure(order[position], error);
         broadcast::transaction(self.as_recipients(&order), HEAD_START, tx, note)
             .await
             .unwrap_or_else(|| Err(self.board.no_healthy_daemon()))
@@ -197,7 +199,7 @@ impl MiningDaemon for DaemonSet {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         Box::pin(self.send_block(header))
     }
 }
@@ -227,7 +229,7 @@ impl PayoutDaemon for DaemonSet {
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         Box::pin(self.send_transaction(tx))
     }
 
@@ -239,12 +241,12 @@ impl PayoutDaemon for DaemonSet {
         Box::pin(async move { Ok(self.read(|daemon| daemon.is_pending(tx)).await?.1) })
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
+    fn healthy_members(&self) -> Vec<Arc<dyn PayoutDaemon>> {
         let healthy = self.healthy_daemons().into_iter();
         healthy.map(|daemon| daemon as _).collect()
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn unhealthy_members(&self) -> Vec<(String, String)> {
         let all = self.health().into_iter();
         all.filter_map(|daemon| Some((daemon.name, daemon.problem?))).collect()
     }

@@ -18,8 +18,8 @@ const BLOCK_TIME_MS_MAX: u64 = 15_000;
 /// block time of `block_time_ms`.
 pub fn miner_reward_max_atomic(block_time_ms: u64) -> u64 {
     let block_time_ms = block_time_ms.clamp(BLOCK_TIME_MS_MIN, BLOCK_TIME_MS_MAX);
-    let left = MAXIMUM_SUPPLY_ATOMIC >> EMISSION_SPEED_FACTOR;
-    let created = left * block_time_ms / MILLISECONDS_PER_EMISSION_STEP;
+    let remaining = MAXIMUM_SUPPLY_ATOMIC >> EMISSION_SPEED_FACTOR;
+    let created = remaining * block_time_ms / MILLISECONDS_PER_EMISSION_STEP;
     created - created * DEV_FEE_PERCENT_MIN / 100
 }
 
@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_recorded_block_pays_more_than_the_bound_and_the_bound_is_not_far() {
+    fn reward_bound_is_slightly_above_the_recorded_reward() {
         // The first block of the recorded chain, of which the developers got 10 %.
         let (created, miner) = (48_743_353_u64, 43_869_018);
         let bound = miner_reward_max_atomic(5_000);

@@ -34,11 +34,7 @@ pub enum ChainError {
     },
     /// The deadline passed after the request may have been sent.
     #[error("{endpoint} did not respond to {method} within {timeout_ms} ms")]
-    TimedOut {
-        endpoint: String,
-        method: &'static str,
-        timeout_ms: u64,
-    },
+    TimedOut { endpoint: String, method: &'static str, timeout_ms: u64 },
     /// The connection broke after the request may have been sent.
     #[error("the connection to {endpoint} was lost during {method}")]
     ConnectionLost {
@@ -48,29 +44,25 @@ pub enum ChainError {
         source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// The HTTP status indicates a failure.
-    #[error("{endpoint} responded to {method} with HTTP status {status}: {answer}")]
+    #[error("{endpoint} responded to {method} with HTTP status {status}: {response}")]
     HttpStatus {
         endpoint: String,
         method: &'static str,
         status: u16,
         /// An excerpt of the response body.
-        answer: String,
+        response: String,
     },
     /// The response exceeded the size limit, which no legitimate response does.
     #[error("{endpoint} responded to {method} with more than {limit_bytes} bytes")]
-    AnswerTooLarge {
-        endpoint: String,
-        method: &'static str,
-        limit_bytes: usize,
-    },
+    ResponseTooLarge { endpoint: String, method: &'static str, limit_bytes: usize },
     /// The response does not match the method's contract.
-    #[error("{endpoint} returned an unexpected response to {method} ({problem}): {answer}")]
-    UnexpectedAnswer {
+    #[error("{endpoint} returned an unexpected response to {method} ({problem}): {response}")]
+    UnexpectedResponse {
         endpoint: String,
         method: &'static str,
         problem: String,
         /// An excerpt of the response.
-        answer: String,
+        response: String,
     },
     /// The endpoint returned a JSON-RPC error.
     #[error("{endpoint} rejected {method}: {message} ({kind}, {code})")]
@@ -86,11 +78,7 @@ pub enum ChainError {
     },
     /// The endpoint is on a different network than the pool.
     #[error("{endpoint} is on {found}, but the pool is configured for {expected}")]
-    WrongNetwork {
-        endpoint: String,
-        expected: Network,
-        found: Network,
-    },
+    WrongNetwork { endpoint: String, expected: Network, found: Network },
     /// No daemon of the set is currently healthy and reachable.
     #[error("no healthy daemon: {}", list_problems(.problems))]
     NoHealthyDaemon {
@@ -122,11 +110,7 @@ pub enum ChainError {
     },
     /// The wallet built a transaction with a different nonce than requested.
     #[error("{endpoint} built a transaction with nonce {found} instead of {expected}")]
-    BuiltWrongNonce {
-        endpoint: String,
-        expected: u64,
-        found: u64,
-    },
+    BuiltWrongNonce { endpoint: String, expected: u64, found: u64 },
     /// The wallet built a transaction for a different account.
     #[error("{endpoint} built a transaction that pays from {found} instead of {expected}")]
     BuiltWrongSource {
@@ -152,8 +136,8 @@ impl ChainError {
         match self {
             Self::TimedOut { .. }
             | Self::ConnectionLost { .. }
-            | Self::AnswerTooLarge { .. }
-            | Self::UnexpectedAnswer { .. } => true,
+            | Self::ResponseTooLarge { .. }
+            | Self::UnexpectedResponse { .. } => true,
             // A proxy or a crashing handler may return 5xx after the call was passed on.
             Self::HttpStatus { status, .. } => *status < 400 || *status >= 500,
             Self::Rpc { code, .. } => *code == INTERNAL_ERROR,
@@ -196,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_another_node_told_is_as_open_as_it_said() {
+    fn error_from_another_node_keeps_its_ambiguity() {
         for is_ambiguous in [true, false] {
             let error = ChainError::OtherNode {
                 endpoint: "node 2".into(),

@@ -31,7 +31,7 @@ const EVENTS: [&str; 2] = ["new_block_template", "new_block"];
 const MESSAGE_SIZE_MAX: usize = 4 * 1024 * 1024;
 const CONNECT_DEADLINE: Duration = Duration::from_secs(5);
 /// The daemon pings every 5 seconds, so a connection that is idle for this long is dead.
-const SILENCE_MAX: Duration = Duration::from_secs(20);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 const RECONNECT_DELAY_MIN: Duration = Duration::from_millis(250);
 const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 
@@ -51,9 +51,9 @@ impl Hints {
 }
 
 /// Counts a connection until it is dropped, even if its task is aborted.
-struct Connected<'a>(&'a Hints);
+struct ConnectionGuard<'a>(&'a Hints);
 
-impl<'a> Connected<'a> {
+impl<'a> ConnectionGuard<'a> {
     fn new(hints: &'a Hints) -> Self {
         hints.connected.fetch_add(1, Ordering::Relaxed);
         // Trigger a poll for changes that happened before the connection.
@@ -62,7 +62,7 @@ impl<'a> Connected<'a> {
     }
 }
 
-impl Drop for Connected<'_> {
+impl Drop for ConnectionGuard<'_> {
     fn drop(&mut self) {
         self.0.connected.fetch_sub(1, Ordering::Relaxed);
     }
@@ -86,25 +86,25 @@ pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
 enum EventsError {
     #[error("no connection within {} seconds", CONNECT_DEADLINE.as_secs())]
     ConnectTimedOut,
-    #[error("nothing was received for {} seconds", SILENCE_MAX.as_secs())]
-    Silence,
+    #[error("nothing was received for {} seconds", IDLE_TIMEOUT.as_secs())]
+    IdleTimedOut,
     #[error(transparent)]
     WebSocket(#[from] tungstenite::Error),
 }
 
-trait Wire: AsyncRead + AsyncWrite + Unpin + Send {}
-impl<T: AsyncRead + AsyncWrite + Unpin + Send> Wire for T {}
+trait Transport: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Transport for T {}
 
 async fn connect(
     endpoint: &Endpoint,
-) -> Result<WebSocketStream<Box<dyn Wire>>, tungstenite::Error> {
+) -> Result<WebSocketStream<Box<dyn Transport>>, tungstenite::Error> {
     let mut request = endpoint.websocket_url().into_client_request()?;
     let authorization = endpoint.authorization.clone();
     let headers = request.headers_mut();
     headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
     let tcp = TcpStream::connect(authority(&endpoint.url)).await?;
     tcp.set_nodelay(true)?;
-    let wire: Box<dyn Wire> = match endpoint.is_encrypted() {
+    let transport: Box<dyn Transport> = match endpoint.is_encrypted() {
         true => {
             let host = endpoint.url.host_str().unwrap_or_default();
             let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned());
@@ -116,7 +116,7 @@ async fn connect(
     let config = WebSocketConfig::default()
         .max_message_size(Some(MESSAGE_SIZE_MAX))
         .max_frame_size(Some(MESSAGE_SIZE_MAX));
-    Ok(client_async_with_config(request, wire, Some(config)).await?.0)
+    Ok(client_async_with_config(request, transport, Some(config)).await?.0)
 }
 
 async fn listen(
@@ -134,11 +134,11 @@ async fn listen(
         socket.send(Message::text(request.to_string())).await?;
     }
     info!(url = %endpoint.websocket_url(), "subscribed to daemon events");
-    let _connected = Connected::new(hints);
+    let _connected = ConnectionGuard::new(hints);
     loop {
         // Reading also responds to the daemon's pings.
-        let next = time::timeout(SILENCE_MAX, socket.next()).await;
-        match next.map_err(|_| EventsError::Silence)? {
+        let next = time::timeout(IDLE_TIMEOUT, socket.next()).await;
+        match next.map_err(|_| EventsError::IdleTimedOut)? {
             None => return Ok(()),
             Some(Err(error)) => return Err(error.into()),
             Some(Ok(Message::Close(_))) => return Ok(()),
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn recorded_events_are_hints_and_answers_are_not() -> anyhow::Result<()> {
+    fn recorded_events_are_hints_and_responses_are_not() -> anyhow::Result<()> {
         let mut hints = 0;
         for line in include_str!("../testdata/daemon-events.jsonl").lines() {
             let recorded: Value = serde_json::from_str(line)?;

@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_but_64_hex_digits_is_refused() {
+    fn anything_but_64_hex_digits_is_rejected() {
         let long = "0".repeat(65);
         for text in
             ["", "af", &long, "zz7625cbafc8199409ca1d785d8024d192c1d9243d3318c2727179d0eda31b37"]

@@ -196,9 +196,7 @@ pub enum CodecError {
         max: usize,
     },
     #[error("the header lists the tip {tip} twice")]
-    RepeatedTip {
-        tip: Hash,
-    },
+    RepeatedTip { tip: Hash },
     /// The input is not 64 hex digits.
     #[error("invalid hash: expected 64 hexadecimal digits, got a string of {chars} characters")]
     InvalidHash {

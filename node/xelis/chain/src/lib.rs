@@ -45,7 +45,7 @@ mod daemon;
 
 mod emission;
 
-mod pace;
+mod timing;
 
 mod wallet;
 
@@ -69,7 +69,8 @@ mod testing;
 pub use address::{Address, AddressError, EXTRA_DATA_BYTES_MAX};
 pub use daemon::{
     ChainBlock, ChainInfo, ChainReader, Daemon, Execution, MiningDaemon, ORDERED_BLOCKS_MAX,
-    OrderedBlock, PayoutDaemon, SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template,
+    OrderedBlock, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus,
+    Template,
 };
 pub use daemon_client::DaemonClient;
 pub use daemon_set::{DaemonHealth, DaemonSet, HealthSettings, PeersNeeded};
@@ -78,10 +79,10 @@ pub use error::ChainError;
 pub use hash::Hash;
 pub use header::{BlockHeader, CodecError, HEADER_SIZE_MIN, TIPS_MAX};
 pub use network::{Network, UnknownNetwork};
-pub use pace::{BLOCK_TIME_MS, STABLE_HEIGHTS};
 pub use rpc::endpoint::without_credentials;
 pub use template_feed::TemplateFeed;
-pub use wallet::{BuiltTransaction, SpentTo, Transfer, Wallet, WalletSpend};
+pub use timing::{BLOCK_TIME_MS, STABLE_HEIGHTS};
+pub use wallet::{BuiltTransaction, SpentTransfer, Transfer, Wallet, WalletSpend};
 pub use wallet_client::WalletClient;
 pub use work::MinerWork;
 

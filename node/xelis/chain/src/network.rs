@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_round_trip_and_others_are_refused() -> anyhow::Result<()> {
+    fn names_round_trip_and_others_are_rejected() -> anyhow::Result<()> {
         for network in [Network::Mainnet, Network::Testnet, Network::Stagenet, Network::Devnet] {
             assert_eq!(network.to_string().parse::<Network>()?, network);
             assert_eq!(serde_json::to_string(&network)?, format!("\"{network}\""));

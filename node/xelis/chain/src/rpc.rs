@@ -26,7 +26,7 @@ pub(crate) mod endpoint;
 use endpoint::Endpoint;
 
 /// Far above any legitimate response. The largest is a transaction with 255 transfers, under 1 MiB.
-const ANSWER_SIZE_MAX: usize = 4 * 1024 * 1024;
+const RESPONSE_SIZE_MAX: usize = 4 * 1024 * 1024;
 /// Maximum number of characters of a response that are included in errors and logs.
 const EXCERPT_CHARS: usize = 200;
 /// A host that does not accept the connection within this time is considered down.
@@ -71,7 +71,7 @@ impl RpcClient {
                         .to_owned(),
                 });
             }
-            target.authorization = Some(endpoint::basic(&username, &password));
+            target.authorization = Some(endpoint::basic_auth(&username, &password));
         }
         let endpoint = format!("{role} {}", endpoint::authority(&target.url));
         let tls = target.tls().map_err(|source| ChainError::ClientSetUp {
@@ -133,7 +133,7 @@ impl RpcClient {
             body["params"] = params;
         }
         let exchange = tokio::time::timeout(self.timeout, self.exchange(method, &body));
-        let (status, answer) = exchange.await.map_err(|_| ChainError::TimedOut {
+        let (status, response) = exchange.await.map_err(|_| ChainError::TimedOut {
             endpoint: self.endpoint.clone(),
             method,
             timeout_ms: u64::try_from(self.timeout.as_millis()).unwrap_or(u64::MAX),
@@ -143,22 +143,22 @@ impl RpcClient {
                 endpoint: self.endpoint.clone(),
                 method,
                 status: status.as_u16(),
-                answer: excerpt(&String::from_utf8_lossy(&answer)),
+                response: excerpt(&String::from_utf8_lossy(&response)),
             });
         }
-        self.unwrap_answer(method, id, &answer)
+        self.parse_envelope(method, id, &response)
     }
 
-    fn unwrap_answer(
+    fn parse_envelope(
         &self,
         method: &'static str,
         id: u64,
-        answer: &[u8],
+        response: &[u8],
     ) -> Result<Value, ChainError> {
         let unexpected =
-            |problem: String| self.unexpected(method, problem, &String::from_utf8_lossy(answer));
+            |problem: String| self.unexpected(method, problem, &String::from_utf8_lossy(response));
         let envelope: Envelope =
-            serde_json::from_slice(answer).map_err(|error| unexpected(error.to_string()))?;
+            serde_json::from_slice(response).map_err(|error| unexpected(error.to_string()))?;
         if let Some(error) = envelope.error {
             return Err(ChainError::Rpc {
                 endpoint: self.endpoint.clone(),
@@ -200,28 +200,28 @@ impl RpcClient {
             Err(error) if error.is_connect() => return Err(unsent(error.into())),
             Err(error) => return Err(lost(error.into())),
         };
-        let mut answer = Vec::new();
+        let mut response_body = Vec::new();
         while let Some(frame) = response.frame().await {
             let frame = frame.map_err(|error| lost(error.into()))?;
             let chunk = frame.into_data().unwrap_or_default();
-            if answer.len() + chunk.len() > ANSWER_SIZE_MAX {
-                return Err(ChainError::AnswerTooLarge {
+            if response_body.len() + chunk.len() > RESPONSE_SIZE_MAX {
+                return Err(ChainError::ResponseTooLarge {
                     endpoint: self.endpoint.clone(),
                     method,
-                    limit_bytes: ANSWER_SIZE_MAX,
+                    limit_bytes: RESPONSE_SIZE_MAX,
                 });
             }
-            answer.extend_from_slice(&chunk);
+            response_body.extend_from_slice(&chunk);
         }
-        Ok((response.status(), answer))
+        Ok((response.status(), response_body))
     }
 
-    fn unexpected(&self, method: &'static str, problem: String, answer: &str) -> ChainError {
-        ChainError::UnexpectedAnswer {
+    fn unexpected(&self, method: &'static str, problem: String, response: &str) -> ChainError {
+        ChainError::UnexpectedResponse {
             endpoint: self.endpoint.clone(),
             method,
             problem: excerpt(&problem),
-            answer: excerpt(answer),
+            response: excerpt(response),
         }
     }
 }

@@ -37,7 +37,7 @@ pub enum SignatureError {
     Malformed,
     /// The signature is for a different key or text.
     #[error("it was created for a different message or by a different wallet")]
-    Wrong,
+    Mismatch,
 }
 
 /// Verifies that the key of `address` has signed `text`.
@@ -54,7 +54,7 @@ pub fn verify_text(
     let commitment = *BASE * s - key * e;
     match e == challenge(&compressed, &message, &commitment) {
         true => Ok(()),
-        false => Err(SignatureError::Wrong),
+        false => Err(SignatureError::Mismatch),
     }
 }
 
@@ -145,32 +145,32 @@ mod tests {
     }
 
     #[test]
-    fn what_the_official_wallet_signed_is_accepted() {
+    fn official_wallet_signature_is_accepted() {
         let (address, signature) = recorded();
         assert_eq!(verify_text(&address, TEXT, &signature), Ok(()));
     }
 
     #[test]
-    fn another_text_key_or_byte_is_refused() {
+    fn changed_text_key_or_signature_is_rejected() {
         let (address, signature) = recorded();
         for text in ["Raftpool", "raftpool ", ""] {
-            assert_eq!(verify_text(&address, text, &signature), Err(SignatureError::Wrong));
+            assert_eq!(verify_text(&address, text, &signature), Err(SignatureError::Mismatch));
         }
         let other = SigningKey::from_uniform_bytes(&[7; 64]).public_key();
         let other = Address::from_key(other, Network::Testnet).unwrap();
-        assert_eq!(verify_text(&other, TEXT, &signature), Err(SignatureError::Wrong));
+        assert_eq!(verify_text(&other, TEXT, &signature), Err(SignatureError::Mismatch));
         for byte in 0..SIGNATURE_BYTES {
             let mut changed = signature;
             changed[byte] ^= 1;
             assert!(verify_text(&address, TEXT, &changed).is_err(), "byte {byte}");
         }
         let no_scalars = [0xff; SIGNATURE_BYTES];
-        let refused = Err(SignatureError::Malformed);
-        assert_eq!(verify_text(&address, TEXT, &no_scalars), refused);
+        let expected = Err(SignatureError::Malformed);
+        assert_eq!(verify_text(&address, TEXT, &no_scalars), expected);
     }
 
     #[test]
-    fn a_key_of_ours_signs_as_the_wallet_does() {
+    fn own_signatures_verify_up_to_the_length_limit() {
         let key = SigningKey::from_uniform_bytes(&[3; 64]);
         let address = Address::from_key(key.public_key(), Network::Devnet).unwrap();
         let text = "x".repeat(SIGNED_TEXT_BYTES_MAX);
@@ -178,7 +178,7 @@ mod tests {
         assert_eq!(verify_text(&address, &text, &signature), Ok(()));
         let longer = text + "x";
         assert_eq!(key.sign_text(&longer), Err(SignatureError::TextTooLong(256)));
-        let refused = Err(SignatureError::TextTooLong(256));
-        assert_eq!(verify_text(&address, &longer, &signature), refused);
+        let expected = Err(SignatureError::TextTooLong(256));
+        assert_eq!(verify_text(&address, &longer, &signature), expected);
     }
 }

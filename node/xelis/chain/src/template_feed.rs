@@ -20,7 +20,7 @@ use crate::{
 const POLL_WITHOUT_EVENTS: Duration = Duration::from_secs(1);
 /// Number of consecutive templates below the current height that are needed to accept one. A single
 /// one may come from a lagging daemon, but repeats mean that the chain was rewound.
-const LOWER_MAX: u32 = 3;
+const LOWER_STREAK_MAX: u32 = 3;
 
 /// Follows templates by polling, with WebSocket events (`new_block_template`, `new_block`) as
 /// hints.
@@ -68,7 +68,8 @@ async fn follow(
             }
         }
     }
-    let mut feed = Feed { daemons, pool, newest: newest.clone(), lower: 0, is_failing: false };
+    let mut feed =
+        Feed { daemons, pool, newest: newest.clone(), lower_streak: 0, is_failing: false };
     tokio::select! {
         () = newest.closed() => {}
         () = feed.run(&hints, poll) => {}
@@ -80,7 +81,7 @@ struct Feed {
     pool: Address,
     newest: watch::Sender<Option<Arc<Template>>>,
     /// Number of consecutive templates with a lower height than the published one.
-    lower: u32,
+    lower_streak: u32,
     is_failing: bool,
 }
 
@@ -96,11 +97,11 @@ impl Feed {
             };
             let is_due = published_at.is_none_or(|instant| instant.elapsed() >= poll);
             // Retry a failed request or an ignored template without waiting for the next event.
-            let is_open = self.is_failing || self.lower > 0;
+            let needs_retry = self.is_failing || self.lower_streak > 0;
             // Events from a daemon that is not being read from are irrelevant.
-            let is_told = hints.is_any_connected() && self.daemons.reads_locally();
-            let is_worth_asking = hinted || is_due || is_open || !is_told;
-            if is_worth_asking && self.refresh(is_due).await {
+            let has_events = hints.is_any_connected() && self.daemons.reads_locally();
+            let should_poll = hinted || is_due || needs_retry || !has_events;
+            if should_poll && self.refresh(is_due).await {
                 published_at = Some(Instant::now());
             }
         }
@@ -128,8 +129,8 @@ impl Feed {
     fn offer(&mut self, template: Template, is_due: bool) -> bool {
         let current = self.newest.borrow().clone();
         if let Some(current) = current {
-            if template.height < current.height && self.lower + 1 < LOWER_MAX {
-                self.lower += 1;
+            if template.height < current.height && self.lower_streak + 1 < LOWER_STREAK_MAX {
+                self.lower_streak += 1;
                 return false;
             }
             // A newly known reward does not restart the miners; it is published with the next
@@ -138,11 +139,11 @@ impl Feed {
                 && template.difficulty == current.difficulty
                 && template.algorithm == current.algorithm;
             if is_same_work && !is_due {
-                self.lower = 0;
+                self.lower_streak = 0;
                 return false;
             }
         }
-        self.lower = 0;
+        self.lower_streak = 0;
         self.newest.send_replace(Some(Arc::new(template)));
         true
     }

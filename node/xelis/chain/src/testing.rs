@@ -46,7 +46,7 @@ pub(crate) fn proptest_config() -> Config {
 
 /// Asserts that `text`, usually an error, contains `part`.
 #[track_caller]
-pub(crate) fn assert_says(text: impl ToString, part: &str) {
+pub(crate) fn assert_contains(text: impl ToString, part: &str) {
     let text = text.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }
@@ -58,11 +58,11 @@ pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
             time::sleep(Duration::from_millis(2)).await;
         }
     };
-    soon(what, waiting).await;
+    with_timeout(what, waiting).await;
 }
 
 /// Applies a timeout to a future, so that a test fails instead of hanging.
-pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
+pub(crate) async fn with_timeout<T>(what: &str, future: impl Future<Output = T>) -> T {
     time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }
 
@@ -88,7 +88,7 @@ impl Reply {
     }
 }
 
-type Answer = dyn Fn(&Value) -> Reply + Send + Sync;
+type Responder = dyn Fn(&Value) -> Reply + Send + Sync;
 
 /// An HTTP server on a free port.
 pub(crate) struct FakeEndpoint {
@@ -98,15 +98,15 @@ pub(crate) struct FakeEndpoint {
 }
 
 struct Shared {
-    answer: Box<Answer>,
+    response: Box<Responder>,
     requests: Mutex<Vec<Value>>,
     authorizations: Mutex<Vec<Option<String>>>,
 }
 
 impl FakeEndpoint {
-    pub(crate) async fn start(answer: impl Fn(&Value) -> Reply + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(response: impl Fn(&Value) -> Reply + Send + Sync + 'static) -> Self {
         let shared = Arc::new(Shared {
-            answer: Box::new(answer),
+            response: Box::new(response),
             requests: Mutex::default(),
             authorizations: Mutex::default(),
         });
@@ -162,10 +162,10 @@ async fn handle(
         headers.get("authorization").map(|value| value.to_str().expect("text").to_owned());
     shared.authorizations.lock().push(authorization);
     shared.requests.lock().push(request.clone());
-    let (status, body) = match (shared.answer)(&request) {
-        Reply::Rpc(mut answer) => {
-            answer["id"] = request["id"].clone();
-            (200, answer.to_string().into_bytes())
+    let (status, body) = match (shared.response)(&request) {
+        Reply::Rpc(mut response) => {
+            response["id"] = request["id"].clone();
+            (200, response.to_string().into_bytes())
         }
         Reply::Raw(status, body) => (status, body),
         Reply::Never => future::pending().await,
@@ -174,7 +174,7 @@ async fn handle(
 }
 
 /// Returns the URL of a port that refuses connections and stays reserved while the tests run.
-pub(crate) fn refused_url() -> String {
+pub(crate) fn unreachable_url() -> String {
     let socket = TcpSocket::new_v4().expect("a socket");
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     socket.bind(any).expect("a free port");
@@ -211,7 +211,7 @@ impl Exchange {
     }
 
     /// Creates an exchange that was not recorded.
-    pub(crate) fn made_up(method: &str, reply: Value) -> Self {
+    pub(crate) fn synthetic(method: &str, reply: Value) -> Self {
         Self { request: json!({"method": method}), response: reply, ..Self::default() }
     }
 }
@@ -250,7 +250,7 @@ pub(crate) struct DaemonState {
     /// `None` if P2P is disabled.
     pub(crate) peers_topoheight: Option<u64>,
     /// Overrides every response.
-    pub(crate) trouble: Option<Reply>,
+    pub(crate) fault: Option<Reply>,
     pub(crate) submit: Reply,
     pub(crate) nonce: u64,
 }
@@ -267,12 +267,12 @@ impl FakeDaemon {
             network: Network::Devnet,
             height: 100,
             peers_topoheight: None,
-            trouble: None,
+            fault: None,
             submit: Reply::result(json!(true)),
             nonce: 0,
         }));
         let shared = state.clone();
-        let endpoint = FakeEndpoint::start(move |request| shared.lock().answer(request)).await;
+        let endpoint = FakeEndpoint::start(move |request| shared.lock().response(request)).await;
         Self { endpoint, state }
     }
 
@@ -282,9 +282,9 @@ impl FakeDaemon {
 }
 
 impl DaemonState {
-    fn answer(&self, request: &Value) -> Reply {
-        if let Some(trouble) = &self.trouble {
-            return trouble.clone();
+    fn response(&self, request: &Value) -> Reply {
+        if let Some(fault) = &self.fault {
+            return fault.clone();
         }
         let height = self.height;
         match request["method"].as_str().unwrap_or_default() {

@@ -111,7 +111,7 @@ pub struct WalletSpend {
     /// The topoheight of execution, according to the wallet.
     pub topoheight: u64,
     /// Transfers of the native asset only.
-    pub transfers: Vec<SpentTo>,
+    pub transfers: Vec<SpentTransfer>,
     /// The wallet's name for the transaction type if it is not a transfer, such as `burn` or
     /// `invoke_contract`.
     pub other_use: Option<String>,
@@ -119,7 +119,7 @@ pub struct WalletSpend {
 
 /// One transfer in the wallet's history.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SpentTo {
+pub struct SpentTransfer {
     /// The plain address of the receiver, also when an integrated one was paid.
     pub address: String,
     /// The attached data, as in [`Address::data_json`]; JSON null if the wallet cannot decrypt it.

@@ -80,8 +80,8 @@ impl WalletClient {
     }
 
     async fn read_address(&self) -> Result<String, ChainError> {
-        let asking = self.rpc.read("get_network", Value::Null, read_network);
-        let found = asking.await?;
+        let request = self.rpc.read("get_network", Value::Null, read_network);
+        let found = request.await?;
         if found != self.network {
             return Err(ChainError::WrongNetwork {
                 endpoint: self.rpc.endpoint().to_owned(),
@@ -115,44 +115,45 @@ impl WalletClient {
         // one.
         self.clear_cache().await?;
         let params = json!({
-            "transfers": on_wire(transfers),
+            "transfers": transfers_json(transfers),
             "fee": {"fixed": fee_atomic},
             "fee_limit": fee_atomic,
             "nonce": nonce,
             "broadcast": false,
             "tx_as_hex": true,
         });
-        let read = |answer: BuildAnswer| {
-            let most_atomic = answer.fee_limit.unwrap_or(answer.fee);
-            if (answer.fee, most_atomic) != (fee_atomic, fee_atomic) {
-                let fee = answer.fee;
+        let read = |response: BuildResponse| {
+            let limit_atomic = response.fee_limit.unwrap_or(response.fee);
+            if (response.fee, limit_atomic) != (fee_atomic, fee_atomic) {
+                let fee = response.fee;
                 return Err(format!(
-                    "the fee is {fee} with a limit of {most_atomic}, expected {fee_atomic} (atomic \
+                    "the fee is {fee} with a limit of {limit_atomic}, expected {fee_atomic} (atomic \
                      units)"
                 ));
             }
-            match hex::decode(&answer.tx_as_hex) {
-                Ok(bytes) => Ok((answer, bytes)),
+            match hex::decode(&response.tx_as_hex) {
+                Ok(bytes) => Ok((response, bytes)),
                 Err(error) => Err(format!("tx_as_hex: {error}")),
             }
         };
-        let (answer, bytes) = self.rpc.read("build_transaction", params, read).await?;
-        self.check(&answer, &bytes, &own_address, transfers, nonce)?;
-        let named = |asked: &Transfer| (asked.destination.to_string(), asked.amount_atomic);
+        let (response, bytes) = self.rpc.read("build_transaction", params, read).await?;
+        self.check(&response, &bytes, &own_address, transfers, nonce)?;
+        let to_pair =
+            |requested: &Transfer| (requested.destination.to_string(), requested.amount_atomic);
         Ok(BuiltTransaction {
-            hash: answer.hash,
+            hash: response.hash,
             bytes,
-            source: answer.source,
-            nonce: answer.nonce,
-            fee_atomic: answer.fee,
-            transfers: transfers.iter().map(named).collect(),
-            reference_topoheight: answer.reference.topoheight,
+            source: response.source,
+            nonce: response.nonce,
+            fee_atomic: response.fee,
+            transfers: transfers.iter().map(to_pair).collect(),
+            reference_topoheight: response.reference.topoheight,
         })
     }
 
     fn check(
         &self,
-        answer: &BuildAnswer,
+        response: &BuildResponse,
         bytes: &[u8],
         own_address: &str,
         transfers: &[Transfer],
@@ -160,35 +161,35 @@ impl WalletClient {
     ) -> Result<(), ChainError> {
         let endpoint = || self.rpc.endpoint().to_owned();
         let computed = Hash::of(bytes);
-        if computed != answer.hash {
+        if computed != response.hash {
             return Err(ChainError::BuiltWrongHash {
                 endpoint: endpoint(),
-                claimed: answer.hash,
+                claimed: response.hash,
                 computed,
             });
         }
-        if answer.nonce != nonce {
+        if response.nonce != nonce {
             return Err(ChainError::BuiltWrongNonce {
                 endpoint: endpoint(),
                 expected: nonce,
-                found: answer.nonce,
+                found: response.nonce,
             });
         }
-        if answer.source != own_address {
+        if response.source != own_address {
             return Err(ChainError::BuiltWrongSource {
                 endpoint: endpoint(),
                 expected: own_address.to_owned(),
-                found: crate::rpc::excerpt(&answer.source),
+                found: crate::rpc::excerpt(&response.source),
             });
         }
-        match first_difference(transfers, &answer.data.transfers, self.network) {
+        match first_difference(transfers, &response.data.transfers, self.network) {
             None => Ok(()),
             Some(problem) => Err(ChainError::BuiltWrongTransfers { endpoint: endpoint(), problem }),
         }
     }
 }
 
-fn on_wire(transfers: &[Transfer]) -> Vec<Value> {
+fn transfers_json(transfers: &[Transfer]) -> Vec<Value> {
     let one = |transfer: &Transfer| {
         json!({
             "asset": NATIVE_ASSET,
@@ -203,21 +204,24 @@ fn on_wire(transfers: &[Transfer]) -> Vec<Value> {
 /// their order, does not echo the amounts, and splits an integrated address into the plain address
 /// and encrypted data.
 fn first_difference(
-    asked: &[Transfer],
+    requested: &[Transfer],
     built: &[BuiltTransfer],
     network: Network,
 ) -> Option<String> {
-    if asked.len() != built.len() {
-        return Some(format!("{} transfers instead of {}", built.len(), asked.len()));
+    if requested.len() != built.len() {
+        return Some(format!("{} transfers instead of {}", built.len(), requested.len()));
     }
-    let pairs = asked.iter().zip(built).enumerate();
-    for (index, (asked, built)) in pairs {
+    let pairs = requested.iter().zip(built).enumerate();
+    for (index, (requested, built)) in pairs {
         let receiver = Address::parse(&built.destination, network).ok();
-        if receiver.as_ref().map(Address::public_key) != Some(asked.destination.public_key()) {
+        if receiver.as_ref().map(Address::public_key) != Some(requested.destination.public_key()) {
             let found = crate::rpc::excerpt(&built.destination);
-            return Some(format!("transfer {index} goes to {found}, not {}", asked.destination));
+            return Some(format!(
+                "transfer {index} goes to {found}, not {}",
+                requested.destination
+            ));
         }
-        if asked.destination.is_integrated() && built.extra_data.is_null() {
+        if requested.destination.is_integrated() && built.extra_data.is_null() {
             return Some(format!("transfer {index} is missing the data of its integrated address"));
         }
         if built.asset != NATIVE_ASSET {
@@ -228,7 +232,7 @@ fn first_difference(
 }
 
 #[derive(Deserialize)]
-struct BuildAnswer {
+struct BuildResponse {
     hash: Hash,
     tx_as_hex: String,
     source: String,
@@ -304,7 +308,7 @@ impl Wallet for WalletClient {
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let params = json!({"transfers": on_wire(transfers)});
+        let params = json!({"transfers": transfers_json(transfers)});
         Box::pin(self.rpc.call("estimate_fees", params))
     }
 

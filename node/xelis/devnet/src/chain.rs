@@ -31,14 +31,14 @@ use raftpool_chain::{BlockHeader, Hash, Network};
 use raftpool_pow::Algorithm;
 use rand::{SeedableRng, rngs::StdRng};
 
-pub use accept::{BlockRefusal, Proof};
+pub use accept::{BlockRejection, Proof};
 pub use accounts::{Accounts, NonceVersion};
 pub use describe::ExecutedTransaction;
 pub use events::{EVENT_NAMES, Event};
 pub use manipulate::{ManipulationError, Production};
 pub use mempool::Mempool;
-pub use pending::TransactionRefusal;
-pub use saved::{SavedChain, SavedError};
+pub use pending::TransactionRejection;
+pub use saved::{RestoreError, SavedChain};
 pub use unannounced::Unannounced;
 
 use crate::{
@@ -134,7 +134,7 @@ pub struct Execution {
 
 /// The result of executing a block at its topoheight.
 #[derive(Debug, Clone)]
-pub struct Placed {
+pub struct OrderedBlock {
     pub hash: Hash,
     /// Coins emitted by the block at this topoheight.
     pub reward: Reward,
@@ -164,7 +164,7 @@ pub struct Chain {
     tips: Vec<Hash>,
     /// Blocks that the control interface has excluded as parents of new templates.
     abandoned: HashSet<Hash>,
-    order: Vec<Placed>,
+    order: Vec<OrderedBlock>,
     topoheights: HashMap<Hash, u64>,
     stable_topoheight: u64,
     accounts: Accounts,
@@ -173,7 +173,7 @@ pub struct Chain {
     executed_in: HashMap<Hash, Hash>,
     mempool: Mempool,
     /// Whether a template has been served since the last block.
-    has_given_template: bool,
+    has_served_template: bool,
     events: Vec<Event>,
     random: StdRng,
 }
@@ -196,7 +196,7 @@ impl Chain {
         let mut chain = Self::empty(rules, seed);
         let hash = chain.insert(genesis, 1, 1);
         chain.tips = vec![hash];
-        chain.place(hash);
+        chain.execute_block(hash);
         chain
     }
 
@@ -217,7 +217,7 @@ impl Chain {
             blocks_of_transaction: HashMap::new(),
             executed_in: HashMap::new(),
             mempool: Mempool::default(),
-            has_given_template: false,
+            has_served_template: false,
             events: Vec::new(),
             random: StdRng::seed_from_u64(seed),
         }
@@ -232,7 +232,7 @@ impl Chain {
     /// Returns the height of the best block.
     #[must_use]
     pub fn height(&self) -> u64 {
-        self.order.last().map_or(0, |placed| self.height_of(&placed.hash))
+        self.order.last().map_or(0, |ordered| self.height_of(&ordered.hash))
     }
 
     /// Returns the topoheight of the best block.
@@ -246,7 +246,7 @@ impl Chain {
     pub fn stable_height(&self) -> u64 {
         self.order
             .get(self.stable_topoheight as usize)
-            .map_or(0, |placed| self.height_of(&placed.hash))
+            .map_or(0, |ordered| self.height_of(&ordered.hash))
     }
 
     #[must_use]
@@ -257,20 +257,20 @@ impl Chain {
     /// Returns the hash of the best block.
     #[must_use]
     pub fn top_hash(&self) -> Hash {
-        self.order.last().map_or(Hash([0; 32]), |placed| placed.hash)
+        self.order.last().map_or(Hash([0; 32]), |ordered| ordered.hash)
     }
 
     /// Returns the total supply as of the best block.
     #[must_use]
     pub fn supply_atomic(&self) -> u64 {
-        self.order.last().map_or(0, |placed| placed.supply_atomic)
+        self.order.last().map_or(0, |ordered| ordered.supply_atomic)
     }
 
     /// Returns the total burned as of the best block.
     #[must_use]
     pub fn burned_supply_atomic(&self) -> u64 {
         let top = self.order.last();
-        top.map_or(0, |placed| placed.burned_supply_atomic)
+        top.map_or(0, |ordered| ordered.burned_supply_atomic)
     }
 
     #[must_use]
@@ -299,7 +299,7 @@ impl Chain {
 
     /// Returns the ordered block at `topoheight`.
     #[must_use]
-    pub fn placed(&self, topoheight: u64) -> Option<&Placed> {
+    pub fn ordered(&self, topoheight: u64) -> Option<&OrderedBlock> {
         self.order.get(usize::try_from(topoheight).ok()?)
     }
 
@@ -357,12 +357,14 @@ impl Chain {
         self.block(hash).map_or(&[], |block| &block.header.tips)
     }
 
-    fn cumulative_of(&self, hash: &Hash) -> u128 {
+    fn cumulative_difficulty_of(&self, hash: &Hash) -> u128 {
         self.block(hash).map_or(0, |block| block.cumulative_difficulty)
     }
 
     fn sort_best_first(&self, hashes: &mut [Hash]) {
-        hashes.sort_unstable_by_key(|hash| std::cmp::Reverse((self.cumulative_of(hash), *hash)));
+        hashes.sort_unstable_by_key(|hash| {
+            std::cmp::Reverse((self.cumulative_difficulty_of(hash), *hash))
+        });
     }
 
     fn insert(

@@ -19,15 +19,12 @@ pub enum DifficultyRule {
     /// Constant, unless a control call changes it.
     Fixed(u128),
     /// Adjusts by at most 10% per block, toward one block per `block_time_ms`.
-    Retarget {
-        start: u128,
-        minimum: u128,
-    },
+    Retarget { start: u128, minimum: u128 },
 }
 
 /// Listen addresses of the servers. Port 0 selects a free port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Listen {
+pub struct ListenConfig {
     /// Interface of every listener.
     pub host: IpAddr,
     /// Port of the first daemon. Further daemons use consecutive ports, unless it is 0.
@@ -73,7 +70,7 @@ pub struct DevnetConfig {
     pub wallet_username: String,
     /// Password for the wallet's Basic authentication.
     pub wallet_password: String,
-    pub listen: Listen,
+    pub listen: ListenConfig,
     /// File that persists the state. With `None`, the state is kept in memory only.
     pub state_file: Option<PathBuf>,
     pub clock: Clock,
@@ -105,7 +102,7 @@ impl DevnetConfig {
             wallet_seed: crate::DEFAULT_WALLET_SEED.to_owned(),
             wallet_username: "wallet".to_owned(),
             wallet_password: "wallet".to_owned(),
-            listen: Listen {
+            listen: ListenConfig {
                 host: IpAddr::V4(Ipv4Addr::LOCALHOST),
                 daemon_port: 0,
                 wallet_port: 0,

@@ -34,15 +34,9 @@ pub enum ControlError {
     #[error(transparent)]
     Devnet(#[from] DevnetError),
     #[error("daemon {index} does not exist: there are {count}, numbered from 0")]
-    NoDaemon {
-        index: usize,
-        count: usize,
-    },
+    NoDaemon { index: usize, count: usize },
     #[error("wallet {index} does not exist: there are {count}, numbered from 0")]
-    NoWallet {
-        index: usize,
-        count: usize,
-    },
+    NoWallet { index: usize, count: usize },
     #[error("`{text}` is not a valid address on this network")]
     Address {
         text: String,
@@ -125,7 +119,7 @@ impl Control {
 
     /// Derives a valid, otherwise unused address on this network from `seed`.
     #[must_use]
-    pub fn address_of(&self, seed: &str) -> String {
+    pub fn address_from_seed(&self, seed: &str) -> String {
         self.text(&wallet_key(seed))
     }
 
@@ -167,7 +161,7 @@ impl Control {
     /// Produces a sibling of the best block, which the next block merges.
     pub fn produce_side_block(&self, miner: Option<&str>) -> Result<Hash, ControlError> {
         let miner_key = self.miner(miner)?;
-        Ok(self.chain(|chain| chain.produce_beside_top(miner_key))?)
+        Ok(self.chain(|chain| chain.produce_sibling_of_top(miner_key))?)
     }
 
     /// Removes the last `count` ordered blocks.
@@ -196,9 +190,11 @@ impl Control {
         if is_synced {
             service.reconnect();
         } else if service.is_synced() {
-            let mut own = self.chain(|chain| chain.clone());
-            own.reseed(self.network.config.seed ^ (daemon as u64 + 1) ^ own.topoheight() << 16);
-            service.cut_off(View::new(own, Arc::clone(&self.network.changed)));
+            let mut isolated = self.chain(|chain| chain.clone());
+            isolated.reseed(
+                self.network.config.seed ^ (daemon as u64 + 1) ^ isolated.topoheight() << 16,
+            );
+            service.partition(View::new(isolated, Arc::clone(&self.network.changed)));
         }
         if service.is_running() {
             self.disconnect_clients(self.daemon(daemon)?).await;
@@ -306,7 +302,7 @@ impl Control {
     pub fn set_difficulty(&self, difficulty: u128) {
         self.chain(|chain| {
             chain.rules.difficulty = DifficultyRule::Fixed(difficulty.max(1));
-            chain.tell_new_template();
+            chain.emit_new_template();
         });
     }
 
@@ -331,7 +327,7 @@ impl Control {
             supply_atomic: chain.supply_atomic(),
             base_fee_atomic: chain.next_base_fee_atomic(),
             executed: chain.executed_transactions(),
-            mempool: chain.mempool().iter().map(|waiting| waiting.transaction.hash).collect(),
+            mempool: chain.mempool().iter().map(|entry| entry.transaction.hash).collect(),
             accounts: self.accounts(chain),
             daemons,
             faults,

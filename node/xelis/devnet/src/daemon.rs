@@ -91,7 +91,7 @@ impl Daemon {
     }
 
     /// Partitions the daemon, giving it a chain of its own.
-    pub(crate) fn cut_off(&self, own: Arc<View>) {
+    pub(crate) fn partition(&self, own: Arc<View>) {
         *self.current.lock() = own;
     }
 
@@ -105,7 +105,7 @@ impl Daemon {
         let executed = own.with(|chain| chain.executed());
         self.shared.with(|chain| {
             chain.adopt(headers, transactions);
-            chain.keep_undone(executed, &mut self.unannounced.lock());
+            chain.keep_reverted(executed, &mut self.unannounced.lock());
         });
     }
 
@@ -161,8 +161,8 @@ impl Service for Daemon {
         ];
         self.with_chain(|chain| {
             for group in groups {
-                if let Some(answer) = group(self, chain, method, &params)? {
-                    return Ok(answer);
+                if let Some(result) = group(self, chain, method, &params)? {
+                    return Ok(result);
                 }
             }
             Err(RpcError::method_not_found(method))
@@ -172,4 +172,4 @@ impl Service for Daemon {
 
 /// The result of dispatching a call to a group of methods. `None` means that the method is not in
 /// the group.
-type Called = Result<Option<Value>, RpcError>;
+type DispatchResult = Result<Option<Value>, RpcError>;

@@ -105,7 +105,7 @@ impl Devnet {
         let changed = Arc::new(Notify::new());
         let shared = View::new(chain, Arc::clone(&changed));
         let faults = Arc::new(Faults::default());
-        let (daemons, wallets) = host(&config, &shared, &faults).await?;
+        let (daemons, wallets) = start_services(&config, &shared, &faults).await?;
         let network = Arc::new(Network {
             foreign_miner: wallet_key(&format!("foreign miner {}", config.seed)),
             auto_mining: watch::Sender::new(
@@ -129,7 +129,7 @@ impl Devnet {
         let state_error = Arc::new(Mutex::new(None));
         let mut tasks = vec![tokio::spawn(auto_mine(Arc::clone(&network)))];
         if let Some(path) = network.config.state_file.clone() {
-            tasks.push(tokio::spawn(keep_saved(
+            tasks.push(tokio::spawn(save_on_change(
                 Arc::clone(&network),
                 path,
                 Arc::clone(&state_error),
@@ -264,7 +264,7 @@ impl<T> Hosted<T> {
 
 type HostedServices = (Vec<Hosted<Daemon>>, Vec<Hosted<Wallet>>);
 
-async fn host(
+async fn start_services(
     config: &DevnetConfig,
     shared: &Arc<View>,
     faults: &Arc<Faults>,
@@ -320,9 +320,9 @@ fn url(scheme: &str, address: SocketAddr) -> String {
 
 /// Produces foreign blocks at the configured interval.
 async fn auto_mine(network: Arc<Network>) {
-    let mut wanted = network.auto_mining.subscribe();
+    let mut settings = network.auto_mining.subscribe();
     loop {
-        let mining = *wanted.borrow_and_update();
+        let mining = *settings.borrow_and_update();
         let elapsed = async {
             let Some(mining) = mining else {
                 return std::future::pending().await;
@@ -338,12 +338,12 @@ async fn auto_mine(network: Arc<Network>) {
                     tracing::warn!(%error, "cannot produce a foreign block");
                 }
             }
-            changed = wanted.changed() => if changed.is_err() { return },
+            changed = settings.changed() => if changed.is_err() { return },
         }
     }
 }
 
-async fn keep_saved(
+async fn save_on_change(
     network: Arc<Network>,
     path: PathBuf,
     failure: Arc<Mutex<Option<StateFileError>>>,

@@ -11,11 +11,11 @@ use crate::rpc::{DOMAIN, RpcError, UNSPECIFIED};
 
 /// Replaces every error message in the `other-words` dialect. It contains nothing that a client
 /// could match on.
-const OTHER_TEXT: &str = "Declined";
+const OPAQUE_MESSAGE: &str = "Declined";
 
 /// Chain and wallet error kinds that the `other-words` dialect preserves. They report that the
 /// submitted item is already known.
-const PROMISED_KINDS: [&str; 3] =
+const STABLE_KINDS: [&str; 3] =
     ["ALREADY_IN_CHAIN", "TX_ALREADY_IN_BLOCKCHAIN", "TX_ALREADY_IN_MEMPOOL"];
 
 /// The wording of daemon and wallet responses.
@@ -71,16 +71,16 @@ impl Dialect {
     }
 
     /// Rewords an error for this dialect. The code and JSON-RPC's own error kinds are preserved.
-    pub(crate) fn word(self, error: RpcError) -> RpcError {
+    pub(crate) fn reword(self, error: RpcError) -> RpcError {
         if self != Self::OtherWords {
             return error;
         }
         tracing::debug!(kind = error.kind, text = error.message, "error reworded for the dialect");
-        let is_kept = error.code != DOMAIN || PROMISED_KINDS.contains(&error.kind.as_str());
+        let is_kept = error.code != DOMAIN || STABLE_KINDS.contains(&error.kind.as_str());
         RpcError {
             code: error.code,
             kind: if is_kept { error.kind } else { UNSPECIFIED.to_owned() },
-            message: OTHER_TEXT.to_owned(),
+            message: OPAQUE_MESSAGE.to_owned(),
         }
     }
 }
@@ -95,8 +95,8 @@ impl FromStr for Dialect {
     type Err = UnknownDialect;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let wanted = text.trim().to_lowercase();
-        let found = Self::ALL.into_iter().find(|dialect| dialect.as_str() == wanted);
+        let name = text.trim().to_lowercase();
+        let found = Self::ALL.into_iter().find(|dialect| dialect.as_str() == name);
         found.ok_or_else(|| UnknownDialect(text.to_owned()))
     }
 }
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_as_they_are_written() {
+    fn dialect_names_round_trip() {
         for dialect in Dialect::ALL {
             assert_eq!(dialect.to_string().parse(), Ok(dialect));
             assert_eq!(serde_json::json!(dialect), dialect.as_str());
@@ -117,16 +117,16 @@ mod tests {
     }
 
     #[test]
-    fn other_words_keep_numbers_and_what_is_promised() {
-        let word = |error| Dialect::OtherWords.word(error);
-        let refused = word(RpcError::named("INVALID_NONCE", "got 0 expected 1"));
-        assert_eq!((refused.code, &*refused.kind), (DOMAIN, UNSPECIFIED));
-        assert_eq!(refused.message, OTHER_TEXT);
-        let known = word(RpcError::named("ALREADY_IN_CHAIN", "Block is in chain"));
+    fn rewording_keeps_error_codes_and_stable_kinds() {
+        let reword = |error| Dialect::OtherWords.reword(error);
+        let rejected = reword(RpcError::named("INVALID_NONCE", "got 0 expected 1"));
+        assert_eq!((rejected.code, &*rejected.kind), (DOMAIN, UNSPECIFIED));
+        assert_eq!(rejected.message, OPAQUE_MESSAGE);
+        let known = reword(RpcError::named("ALREADY_IN_CHAIN", "Block is in chain"));
         assert_eq!(known.kind, "ALREADY_IN_CHAIN");
-        let unknown = word(RpcError::invalid_params("block not found"));
+        let unknown = reword(RpcError::invalid_params("block not found"));
         assert_eq!((unknown.code, &*unknown.kind), (-32_602, "INVALID_PARAMS"));
         let plain = RpcError::named("INVALID_NONCE", "got 0 expected 1");
-        assert_eq!(Dialect::After1_23.word(plain.clone()), plain);
+        assert_eq!(Dialect::After1_23.reword(plain.clone()), plain);
     }
 }

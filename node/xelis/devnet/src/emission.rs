@@ -26,8 +26,8 @@ pub struct Reward {
 /// Returns the reward of a block at `height`, given the supply before it.
 #[must_use]
 pub fn reward(supply_atomic: u64, height: u64) -> Reward {
-    let left = MAXIMUM_SUPPLY_ATOMIC.saturating_sub(supply_atomic);
-    let total_atomic = (left >> EMISSION_SPEED_FACTOR) * EMISSION_BLOCK_TIME_MS
+    let remaining = MAXIMUM_SUPPLY_ATOMIC.saturating_sub(supply_atomic);
+    let total_atomic = (remaining >> EMISSION_SPEED_FACTOR) * EMISSION_BLOCK_TIME_MS
         / 1_000
         / SECONDS_PER_EMISSION_STEP;
     let dev_atomic = total_atomic * dev_fee_percent(height) / 100;
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reward_recorded_blocks_match() {
+    fn rewards_match_recorded_blocks() {
         let genesis = reward(0, 0);
         assert_eq!(genesis.total_atomic, 48_743_353);
         assert_eq!(genesis.dev_atomic, 4_874_335);

@@ -109,7 +109,7 @@ impl Faults {
     }
 
     /// Returns the oldest fault that matches a call, and decrements its count.
-    pub(crate) fn strike(&self, endpoint: Endpoint, index: usize, method: &str) -> Option<Fault> {
+    pub(crate) fn trigger(&self, endpoint: Endpoint, index: usize, method: &str) -> Option<Fault> {
         let mut pending = self.pending.lock();
         let position = pending.iter().position(|fault| {
             fault.endpoint == endpoint
@@ -118,11 +118,11 @@ impl Faults {
         })?;
         let fault = pending.get_mut(position)?;
         fault.count -= 1;
-        let struck = fault.clone();
-        if struck.count == 0 {
+        let triggered = fault.clone();
+        if triggered.count == 0 {
             pending.remove(position);
         }
-        Some(struck)
+        Some(triggered)
     }
 }
 
@@ -131,16 +131,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_strike_as_often_as_ordered() {
+    fn fault_triggers_configured_number_of_times() {
         let faults = Faults::default();
         let mut fault = Fault::once(Endpoint::Daemon, "get_info", FaultKind::Refuse);
         fault.count = 2;
         fault.index = Some(1);
         faults.add(fault);
-        assert!(faults.strike(Endpoint::Daemon, 0, "get_info").is_none());
-        assert!(faults.strike(Endpoint::Wallet, 1, "get_info").is_none());
-        assert!(faults.strike(Endpoint::Daemon, 1, "get_info").is_some());
-        assert!(faults.strike(Endpoint::Daemon, 1, "get_info").is_some());
-        assert!(faults.strike(Endpoint::Daemon, 1, "get_info").is_none());
+        assert!(faults.trigger(Endpoint::Daemon, 0, "get_info").is_none());
+        assert!(faults.trigger(Endpoint::Wallet, 1, "get_info").is_none());
+        assert!(faults.trigger(Endpoint::Daemon, 1, "get_info").is_some());
+        assert!(faults.trigger(Endpoint::Daemon, 1, "get_info").is_some());
+        assert!(faults.trigger(Endpoint::Daemon, 1, "get_info").is_none());
     }
 }

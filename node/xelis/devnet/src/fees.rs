@@ -48,7 +48,7 @@ pub fn transaction_bytes(transfers: usize) -> usize {
 
 /// Converts bytes to KiB, rounding up.
 #[must_use]
-pub fn begun_kib(size_bytes: usize) -> u64 {
+pub fn ceil_kib(size_bytes: usize) -> u64 {
     (size_bytes as u64).div_ceil(KIB)
 }
 
@@ -66,7 +66,7 @@ pub fn minimum_fee_atomic(
     new_accounts: usize,
     per_kib_atomic: u64,
 ) -> u64 {
-    begun_kib(size_bytes)
+    ceil_kib(size_bytes)
         .saturating_mul(per_kib_atomic)
         .saturating_add(extra_fee_atomic(transfers, new_accounts))
 }
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_recorded_transactions_match() {
+    fn sizes_match_recorded_transactions() {
         assert_eq!(transaction_bytes(1), 1_480);
         assert_eq!(transaction_bytes(2), 1_865);
         assert_eq!(transaction_bytes(255), 83_462);
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn fees_recorded_transactions_match() {
+    fn fees_match_recorded_transactions() {
         let usual = |size, transfers, new_accounts| {
             minimum_fee_atomic(size, transfers, new_accounts, FEE_PER_KIB_ATOMIC)
         };

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wallet_key_makes_a_valid_address() {
+    fn wallet_key_is_deterministic_and_valid() {
         let key = wallet_key("some seed");
         assert_eq!(key, wallet_key("some seed"));
         assert_ne!(key, wallet_key("another seed"));

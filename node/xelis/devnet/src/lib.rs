@@ -49,8 +49,8 @@ mod net;
 
 mod persistence;
 
-pub use chain::{BlockRefusal, ExecutedTransaction, ManipulationError, SavedError};
-pub use config::{Clock, DevnetConfig, DifficultyRule, Listen};
+pub use chain::{BlockRejection, ExecutedTransaction, ManipulationError, RestoreError};
+pub use config::{Clock, DevnetConfig, DifficultyRule, ListenConfig};
 pub use control::{AccountState, Control, ControlError, DaemonState, NetworkState};
 pub use devnet::{Devnet, DevnetError};
 pub use dialect::{Dialect, UnknownDialect};

@@ -27,7 +27,7 @@ pub(crate) struct Connection(CancellationToken);
 
 impl Connection {
     /// Aborts the connection, so that all further reads and writes fail.
-    pub(crate) fn break_off(&self) {
+    pub(crate) fn abort(&self) {
         self.0.cancel();
     }
 }

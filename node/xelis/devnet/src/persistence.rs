@@ -7,7 +7,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::chain::{Chain, Rules, SavedChain, SavedError};
+use crate::chain::{Chain, RestoreError, Rules, SavedChain};
 
 /// Version of the file format.
 const FORMAT: u32 = 1;
@@ -35,7 +35,7 @@ pub enum StateFileError {
     },
     /// The file cannot be parsed.
     #[error("the state file {} is corrupt; move it aside to start a new chain", path.display())]
-    Damaged {
+    Corrupt {
         path: PathBuf,
         #[source]
         source: serde_json::Error,
@@ -45,16 +45,13 @@ pub enum StateFileError {
         "the state file {} has format {found}, but this binary uses format {FORMAT}",
         path.display()
     )]
-    Format {
-        path: PathBuf,
-        found: u32,
-    },
+    Format { path: PathBuf, found: u32 },
     /// The file parses, but does not contain a complete chain for this network.
     #[error("the state file {} cannot be used; move it aside to start a new chain", path.display())]
     Unusable {
         path: PathBuf,
         #[source]
-        source: SavedError,
+        source: RestoreError,
     },
 }
 
@@ -71,14 +68,14 @@ pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64),
             return Err(StateFileError::Io { action: "read", path: owned(), source });
         }
     };
-    let damaged = |source| StateFileError::Damaged { path: owned(), source };
-    let raw: serde_json::Value = serde_json::from_slice(&text).map_err(damaged)?;
+    let corrupt = |source| StateFileError::Corrupt { path: owned(), source };
+    let raw: serde_json::Value = serde_json::from_slice(&text).map_err(corrupt)?;
     if let Some(found) = raw["format"].as_u64().and_then(|found| u32::try_from(found).ok())
         && found != FORMAT
     {
         return Err(StateFileError::Format { path: owned(), found });
     }
-    let state: StateFile = serde_json::from_value(raw).map_err(damaged)?;
+    let state: StateFile = serde_json::from_value(raw).map_err(corrupt)?;
     let starts = state.starts + 1;
     // Any odd constant spreads consecutive starts over the whole range of seeds.
     let seed = seed ^ starts.wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -91,7 +88,7 @@ pub(crate) fn load(path: &Path, rules: Rules, seed: u64) -> Result<(Chain, u64),
 pub(crate) fn save(path: &Path, starts: u64, chain: SavedChain) -> Result<(), StateFileError> {
     let failed = |action, source| StateFileError::Io { action, path: path.to_owned(), source };
     let text = serde_json::to_vec(&StateFile { format: FORMAT, starts, chain })
-        .map_err(|source| StateFileError::Damaged { path: path.to_owned(), source })?;
+        .map_err(|source| StateFileError::Corrupt { path: path.to_owned(), source })?;
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     let temporary = PathBuf::from(name);

@@ -6,9 +6,9 @@ mod params;
 mod process;
 
 pub(crate) use error::{DOMAIN, RpcError, UNSPECIFIED};
-pub(crate) use http::answer_http;
+pub(crate) use http::handle_http;
 pub(crate) use params::{Params, read_address, read_hash, read_hex};
-pub(crate) use process::{Outcome, process, read_request, wrap};
+pub(crate) use process::{Outcome, build_response, process, read_request};
 
 use std::sync::Arc;
 

@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn transaction_with_a_flipped_bit_is_noticed() {
+    fn corrupted_transaction_is_detected() {
         let mut random = StdRng::seed_from_u64(1);
         let mut bytes = Transaction::build(draft(1), &mut random).bytes;
         let last = bytes.len() - 1;

@@ -8,7 +8,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use crate::chain::{Chain, Event};
 
 /// Number of event batches queued per subscriber. Further batches are dropped.
-const BATCHES_WAITING: usize = 64;
+const SUBSCRIBER_QUEUE_CAPACITY: usize = 64;
 
 /// The events of one change.
 pub(crate) type Batch = Arc<[Event]>;
@@ -42,17 +42,17 @@ impl View {
         let result = action(&mut chain);
         let events = chain.take_events();
         if !events.is_empty() {
-            self.tell(events.into());
+            self.publish(events.into());
         }
         result
     }
 
     /// Returns whether `chain` is this view's chain.
-    pub(crate) fn holds(&self, chain: &Chain) -> bool {
+    pub(crate) fn owns(&self, chain: &Chain) -> bool {
         std::ptr::eq(self.chain.data_ptr(), chain)
     }
 
-    fn tell(&self, batch: Batch) {
+    fn publish(&self, batch: Batch) {
         self.changed.notify_one();
         if batch.iter().any(|event| event.name == "new_block_template") {
             self.templates.send_modify(|count| *count += 1);
@@ -75,7 +75,7 @@ impl View {
 
     /// Subscribes to future events. A slow subscriber loses events.
     pub(crate) fn subscribe(&self) -> mpsc::Receiver<Batch> {
-        let (sender, receiver) = mpsc::channel(BATCHES_WAITING);
+        let (sender, receiver) = mpsc::channel(SUBSCRIBER_QUEUE_CAPACITY);
         self.subscribers.lock().push(sender);
         receiver
     }
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_subscriber_has_the_old_events_and_not_the_new_ones() {
+    fn slow_subscriber_keeps_old_events_and_loses_new_ones() {
         let view = view();
         let mut slow = view.subscribe();
         let templates = view.templates();
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_kept_from_everybody_as_ordered() {
+    fn lose_events_drops_requested_number_of_batches() {
         let view = view();
         let mut subscriber = view.subscribe();
         view.lose_events(2);

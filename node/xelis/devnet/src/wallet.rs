@@ -48,7 +48,7 @@ pub(crate) struct Wallet {
     signing_key: SigningKey,
     is_connected: AtomicBool,
     /// Whether all daemons are unreachable.
-    is_cut_off: AtomicBool,
+    is_partitioned: AtomicBool,
     cache: Mutex<Option<Cache>>,
     /// The chain's rollback count when the wallet last fully synchronized its balance and nonce.
     synchronized_at: AtomicU64,
@@ -94,14 +94,14 @@ impl Wallet {
             daemons,
             daemon: Mutex::new(daemon),
             is_connected: AtomicBool::new(true),
-            is_cut_off: AtomicBool::new(false),
+            is_partitioned: AtomicBool::new(false),
             cache: Mutex::new(None),
         })
     }
 
     /// Makes all daemons reachable or unreachable for the wallet.
     pub(crate) fn set_online(&self, is_online: bool) {
-        self.is_cut_off.store(!is_online, Ordering::SeqCst);
+        self.is_partitioned.store(!is_online, Ordering::SeqCst);
     }
 
     /// Updates the connection state after the wallet has started or a daemon has stopped.
@@ -121,7 +121,7 @@ impl Wallet {
     }
 
     fn is_online(&self) -> bool {
-        self.is_connected.load(Ordering::SeqCst) && !self.is_cut_off.load(Ordering::SeqCst)
+        self.is_connected.load(Ordering::SeqCst) && !self.is_partitioned.load(Ordering::SeqCst)
     }
 
     /// Identifies the daemon by its port, because a host can have many names.
@@ -129,11 +129,11 @@ impl Wallet {
         if self.is_online() {
             return Err(RpcError::unspecified("Wallet is already connected to a daemon"));
         }
-        let wanted = params.daemon_address.trim_end_matches('/');
+        let requested = params.daemon_address.trim_end_matches('/');
         let found = self.daemons.iter().find(|(address, daemon)| {
-            wanted.ends_with(&format!(":{}", address.port())) && daemon.is_running()
+            requested.ends_with(&format!(":{}", address.port())) && daemon.is_running()
         });
-        let found = found.filter(|_| !self.is_cut_off.load(Ordering::SeqCst));
+        let found = found.filter(|_| !self.is_partitioned.load(Ordering::SeqCst));
         let (_, daemon) = found.ok_or_else(|| RpcError::unspecified("Connection refused"))?;
         *self.daemon.lock() = Arc::clone(daemon);
         self.is_connected.store(true, Ordering::SeqCst);
@@ -160,9 +160,9 @@ impl Wallet {
         self.synchronized_at.store(undo_count, Ordering::SeqCst);
     }
 
-    fn stored(&self) -> (u64, u64) {
+    fn stored_nonce_and_balance(&self) -> (u64, u64) {
         let undo_count = self.synchronized_at.load(Ordering::SeqCst);
-        self.with_chain(|chain| chain.accounts().as_followed(&self.key, undo_count))
+        self.with_chain(|chain| chain.accounts().wallet_view(&self.key, undo_count))
     }
 
     fn with_chain<T>(&self, action: impl FnOnce(&mut Chain) -> T) -> T {
@@ -171,7 +171,7 @@ impl Wallet {
     }
 
     /// Returns the cache, first clearing it if the chain has caught up with it.
-    fn believed(&self, chain: &Chain) -> Option<Cache> {
+    fn current_cache(&self, chain: &Chain) -> Option<Cache> {
         let mut cache = self.cache.lock();
         if cache.is_some_and(|cache| chain.accounts().next_nonce(&self.key) >= cache.next_nonce) {
             *cache = None;
@@ -180,7 +180,7 @@ impl Wallet {
     }
 
     fn next_nonce(&self, chain: &Chain) -> u64 {
-        self.believed(chain)
+        self.current_cache(chain)
             .map_or_else(|| chain.accounts().next_nonce(&self.key), |cache| cache.next_nonce)
     }
 
@@ -194,7 +194,7 @@ impl Wallet {
 
     fn balance(&self, params: &BalanceParams) -> Result<Value, RpcError> {
         match params.asset.as_deref() {
-            None | Some(NATIVE_ASSET) => Ok(json!(self.stored().1)),
+            None | Some(NATIVE_ASSET) => Ok(json!(self.stored_nonce_and_balance().1)),
             Some(asset) => {
                 Err(RpcError::named("BALANCE_NOT_FOUND", format!("No balance for asset {asset}")))
             }
@@ -223,7 +223,7 @@ impl Service for Wallet {
             }
             // Transactions that were only built do not show here, although the next build counts
             // them.
-            "get_nonce" => params.none().map(|()| json!(self.stored().0)),
+            "get_nonce" => params.none().map(|()| json!(self.stored_nonce_and_balance().0)),
             "rescan" => self.rescan(&params.read_or_default()?),
             "get_balance" => self.balance(&params.read_or_default()?),
             "has_balance" => self

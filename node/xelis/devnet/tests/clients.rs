@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use crate::common::{DEADLINE, config, fund, start, start_with_two_daemons};
 use raftpool_chain::{
-    Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockAnswer, SubmitTransactionAnswer,
-    TemplateFeed, Transfer, Wallet, WalletClient,
+    Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockResponse,
+    SubmitTransactionResponse, TemplateFeed, Transfer, Wallet, WalletClient,
 };
 use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 
@@ -30,10 +30,10 @@ async fn clients_follow_a_block_and_a_payout() {
     assert_eq!(daemon.nonce(&pool).await.unwrap(), 0);
     let template = daemon.template(&pool).await.unwrap();
     assert_eq!(template.work_hash, template.header.work_hash());
-    let answer = daemon.submit_block(&template.header).await.unwrap();
-    assert_eq!(answer, SubmitBlockAnswer::Accepted);
-    let answer = daemon.submit_block(&template.header).await.unwrap();
-    assert_eq!(answer, SubmitBlockAnswer::AlreadyInChain);
+    let response = daemon.submit_block(&template.header).await.unwrap();
+    assert_eq!(response, SubmitBlockResponse::Accepted);
+    let response = daemon.submit_block(&template.header).await.unwrap();
+    assert_eq!(response, SubmitBlockResponse::AlreadyInChain);
     let hash = template.header.block_hash();
     let reward = daemon.block(hash).await.unwrap().unwrap().ordered.unwrap().miner_reward_atomic;
     assert_eq!(daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(), None);
@@ -45,21 +45,23 @@ async fn clients_follow_a_block_and_a_payout() {
     assert!(wallet.is_online().await.unwrap());
     assert_eq!(wallet.topoheight().await.unwrap(), info.topoheight);
 
-    let transfers =
-        vec![Transfer { destination: address(&control.address_of("a")), amount_atomic: 1_000 }];
+    let transfers = vec![Transfer {
+        destination: address(&control.address_from_seed("a")),
+        amount_atomic: 1_000,
+    }];
     let fee_atomic = wallet.estimate_fee_atomic(&transfers).await.unwrap();
     wallet.clear_transaction_cache().await.unwrap();
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
     assert_eq!((built.fee_atomic, built.nonce), (fee_atomic, 0));
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::Accepted);
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::Accepted);
     assert!(daemon.is_pending(built.hash).await.unwrap());
     assert_eq!(daemon.execution(built.hash).await.unwrap(), None);
     let executing = control.produce_blocks(1, None).unwrap()[0];
     let execution = daemon.execution(built.hash).await.unwrap().unwrap();
     assert_eq!((execution.block_hash, execution.topoheight), (executing, 32));
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::AlreadyExecuted);
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::AlreadyExecuted);
     assert_eq!(daemon.nonce(&pool).await.unwrap(), 1);
     assert_eq!(daemon.stable_nonce(&pool).await.unwrap(), 0);
     control.produce_blocks(30, None).unwrap();
@@ -73,7 +75,7 @@ async fn largest_payout_fits_every_limit() {
     fund(&devnet, 40);
     let transfers: Vec<Transfer> = (0..255)
         .map(|index| Transfer {
-            destination: address(&control.address_of(&format!("payee {index}"))),
+            destination: address(&control.address_from_seed(&format!("payee {index}"))),
             amount_atomic: 1_000 + index,
         })
         .collect();
@@ -82,19 +84,21 @@ async fn largest_payout_fits_every_limit() {
     assert_eq!(fee_atomic, 2_095_000 + 255 * 100_000);
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
     assert_eq!(built.bytes.len(), 83_462);
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::Accepted);
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::Accepted);
     control.produce_blocks(1, None).unwrap();
     assert_eq!(control.state().executed[0].payments.len(), 255);
 }
 
 #[tokio::test]
-async fn lost_answer_is_ambiguous_for_the_client() {
+async fn lost_response_is_ambiguous_for_the_client() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
     fund(&devnet, 40);
-    let transfers =
-        vec![Transfer { destination: address(&control.address_of("a")), amount_atomic: 1_000 }];
+    let transfers = vec![Transfer {
+        destination: address(&control.address_from_seed("a")),
+        amount_atomic: 1_000,
+    }];
     let wallet = wallet(&devnet);
     let fee_atomic = wallet.estimate_fee_atomic(&transfers).await.unwrap();
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
@@ -110,7 +114,7 @@ async fn lost_answer_is_ambiguous_for_the_client() {
 }
 
 #[tokio::test]
-async fn templates_are_followed_over_a_failing_daemon() {
+async fn template_feed_survives_daemon_failure() {
     let devnet = start_with_two_daemons().await;
     let control = devnet.control();
     let daemons = devnet.daemon_urls().iter().map(|url| daemon(url)).collect();
@@ -132,7 +136,7 @@ async fn templates_are_followed_over_a_failing_daemon() {
 }
 
 #[tokio::test]
-async fn ordered_blocks_of_a_range_are_those_that_each_is_by_itself() {
+async fn block_range_matches_individual_lookups() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
     control.produce_blocks(30, None).unwrap();

@@ -83,41 +83,41 @@ pub fn request(method: &str, params: Value) -> String {
 }
 
 /// Returns the result of a call that must succeed.
-pub async fn ask(url: &str, method: &str, params: Value) -> Value {
-    let answer = call(url, method, params).await;
-    assert!(answer.get("error").is_none(), "{method}: {answer}");
-    answer["result"].clone()
+pub async fn call_ok(url: &str, method: &str, params: Value) -> Value {
+    let response = call(url, method, params).await;
+    assert!(response.get("error").is_none(), "{method}: {response}");
+    response["result"].clone()
 }
 
 /// Like [`call_ok`], for a method without parameters.
 pub async fn get(url: &str, method: &str) -> Value {
-    ask(url, method, Value::Null).await
+    call_ok(url, method, Value::Null).await
 }
 
 /// Returns the error kind of a call that must fail.
-pub async fn refusal(url: &str, method: &str, params: Value) -> String {
-    let answer = call(url, method, params).await;
-    answer["error"]["kind"].as_str().unwrap_or_else(|| panic!("{method}: {answer}")).to_owned()
+pub async fn call_error_kind(url: &str, method: &str, params: Value) -> String {
+    let response = call(url, method, params).await;
+    response["error"]["kind"].as_str().unwrap_or_else(|| panic!("{method}: {response}")).to_owned()
 }
 
 /// Returns the response to a control call that must succeed.
 pub async fn control(devnet: &Devnet, call: &str, params: Value) -> Value {
-    let (is_done, answer) = try_control(devnet, call, params).await;
-    assert!(is_done, "{call}: {answer}");
-    answer
+    let (is_success, response) = try_control(devnet, call, params).await;
+    assert!(is_success, "{call}: {response}");
+    response
 }
 
-pub async fn assert_control_refused(devnet: &Devnet, call: &str, params: Value, reason: &str) {
-    let (is_done, answer) = try_control(devnet, call, params).await;
-    let error = answer["error"].as_str().unwrap_or_default();
-    assert!(!is_done && error.contains(reason), "{call}: {answer}");
+pub async fn assert_control_rejected(devnet: &Devnet, call: &str, params: Value, reason: &str) {
+    let (is_success, response) = try_control(devnet, call, params).await;
+    let error = response["error"].as_str().unwrap_or_default();
+    assert!(!is_success && error.contains(reason), "{call}: {response}");
 }
 
 async fn try_control(devnet: &Devnet, call: &str, params: Value) -> (bool, Value) {
     let url = format!("{}/control/{call}", devnet.control_url());
     let request = reqwest::Client::new().post(url).body(params.to_string());
-    let answer = request.send().await.unwrap();
-    (answer.status().is_success(), answer.json().await.unwrap())
+    let response = request.send().await.unwrap();
+    (response.status().is_success(), response.json().await.unwrap())
 }
 
 pub fn header(template: &Value) -> BlockHeader {
@@ -159,20 +159,20 @@ pub fn build_params(payments: &[(&str, u64)], nonce: u64) -> Value {
 
 /// Builds a small payment from the wallet to the address of seed "a".
 pub async fn build(devnet: &Devnet, nonce: u64) -> Value {
-    let params = build_params(&[(&devnet.control().address_of("a"), 5)], nonce);
-    ask(&devnet.wallet_url(), "build_transaction", params).await
+    let params = build_params(&[(&devnet.control().address_from_seed("a"), 5)], nonce);
+    call_ok(&devnet.wallet_url(), "build_transaction", params).await
 }
 
 /// Submits a built transaction to the daemon, which must accept it.
 pub async fn submit(devnet: &Devnet, built: &Value) {
     let data = json!({ "data": built["tx_as_hex"] });
-    ask(&devnet.daemon_url(), "submit_transaction", data).await;
+    call_ok(&devnet.daemon_url(), "submit_transaction", data).await;
 }
 
 /// Opens the daemon's WebSocket and subscribes to the given events.
-pub async fn events(devnet: &Devnet, wanted: &[&str]) -> Socket {
+pub async fn events(devnet: &Devnet, names: &[&str]) -> Socket {
     let mut socket = Socket::connect(&format!("{}/json_rpc", devnet.daemon_ws_url())).await;
-    for event in wanted {
+    for event in names {
         assert_eq!(socket.notify("subscribe", event).await["result"], true);
     }
     socket

@@ -7,36 +7,36 @@ use raftpool_chain::MinerWork;
 use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use serde_json::{Value, json};
 
-fn names(value: &Value) -> BTreeSet<String> {
+fn field_names(value: &Value) -> BTreeSet<String> {
     value.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
 }
 
 #[tokio::test]
-async fn subscriptions_are_answered_as_recorded() {
+async fn subscription_responses_match_recording() {
     let devnet = start(config(1)).await;
     let mut socket = events(&devnet, &[]).await;
     devnet.control().produce_blocks(8, None).unwrap();
     let lines = recorded("daemon-events.jsonl");
     let is_early = |line: &&Value| line["t_ms"].as_u64().unwrap() < 1_795_349_196_000;
-    let mut answers = BTreeMap::new();
+    let mut responses = BTreeMap::new();
     for line in lines.iter().filter(is_early) {
         if line["dir"] == "client->server" {
             socket.send(line["msg"].to_string()).await;
         } else if line["dir"] == "server->client" {
-            let answer = socket.next().await.unwrap();
-            answers.insert(answer["id"].as_u64().unwrap(), (answer, line["msg"].clone()));
+            let response = socket.next().await.unwrap();
+            responses.insert(response["id"].as_u64().unwrap(), (response, line["msg"].clone()));
         }
     }
-    assert_eq!(answers.len(), 13);
-    for (answer, expected) in answers.values() {
+    assert_eq!(responses.len(), 13);
+    for (response, expected) in responses.values() {
         for part in ["/result", "/error/code", "/error/kind", "/error/message"] {
-            assert_eq!(answer.pointer(part), expected.pointer(part), "{answer}");
+            assert_eq!(response.pointer(part), expected.pointer(part), "{response}");
         }
     }
-    let answer = socket.notify("unsubscribe", "new_block").await;
-    assert_eq!(answer["result"], true);
-    let answer = socket.notify("unsubscribe", "new_block").await;
-    assert_eq!(answer["error"]["code"], -1);
+    let response = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(response["result"], true);
+    let response = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(response["error"]["code"], -1);
 }
 
 #[tokio::test]
@@ -44,7 +44,7 @@ async fn events_have_the_recorded_fields() {
     let mut expected = BTreeMap::new();
     for line in recorded("daemon-events.jsonl") {
         if let Some(name) = line["msg"]["result"]["event"].as_str() {
-            expected.insert(name.to_owned(), names(&line["msg"]["result"]));
+            expected.insert(name.to_owned(), field_names(&line["msg"]["result"]));
         }
     }
     assert_eq!(expected.len(), 8, "{expected:?}");
@@ -58,13 +58,13 @@ async fn events_have_the_recorded_fields() {
     while !expected.is_empty() {
         let event = socket.next().await.unwrap()["result"].clone();
         if let Some(fields) = expected.remove(event["event"].as_str().unwrap()) {
-            assert_eq!(names(&event), fields, "{event}");
+            assert_eq!(field_names(&event), fields, "{event}");
         }
     }
 }
 
 #[tokio::test]
-async fn reorders_are_told() {
+async fn orphaned_block_emits_event() {
     let devnet = start(config(1)).await;
     devnet.control().produce_blocks(10, None).unwrap();
     let mut socket = events(&devnet, &["block_orphaned"]).await;
@@ -76,7 +76,7 @@ async fn reorders_are_told() {
 }
 
 #[tokio::test]
-async fn socket_calls_suffer_faults_too() {
+async fn faults_apply_to_websocket_calls() {
     let devnet = start(config(1)).await;
     let mut socket = events(&devnet, &[]).await;
     socket.send(request("get_height", Value::Null)).await;
@@ -91,11 +91,11 @@ async fn socket_calls_suffer_faults_too() {
 }
 
 #[tokio::test]
-async fn refused_getwork_goes_as_recorded() {
+async fn getwork_rejections_match_recording() {
     let devnet = start(config(1_000_000_000)).await;
     let pool = devnet.control().wallet_address();
     let mut socket: Option<Socket> = None;
-    let mut refused = None;
+    let mut rejected = None;
     let mut job = Value::Null;
     for line in recorded("getwork-errors.jsonl") {
         let message = &line["msg"];
@@ -106,13 +106,13 @@ async fn refused_getwork_goes_as_recorded() {
                 match tokio_tungstenite::connect_async(&url).await {
                     Ok(_) => socket = Some(Socket::connect(&url).await),
                     Err(tokio_tungstenite::tungstenite::Error::Http(response)) => {
-                        refused = Some(*response);
+                        rejected = Some(*response);
                     }
                     Err(error) => panic!("{error}"),
                 }
             }
             "http" => {
-                let response = refused.take().unwrap();
+                let response = rejected.take().unwrap();
                 assert_eq!(response.status().as_u16(), message["status"]);
                 let body = response.into_body().unwrap_or_default();
                 assert_eq!(String::from_utf8(body).unwrap(), message["body"]);
@@ -125,13 +125,13 @@ async fn refused_getwork_goes_as_recorded() {
                 socket.as_mut().unwrap().send(text).await;
             }
             _ => {
-                let answer = socket.as_mut().unwrap().next().await.unwrap();
-                assert_eq!(names(&answer), names(message), "{answer}");
+                let response = socket.as_mut().unwrap().next().await.unwrap();
+                assert_eq!(field_names(&response), field_names(message), "{response}");
                 if message.get("block_rejected").is_some() {
-                    assert_eq!(&answer, message);
+                    assert_eq!(&response, message);
                 } else {
-                    assert_eq!(names(&answer["new_job"]), names(&message["new_job"]));
-                    job = answer;
+                    assert_eq!(field_names(&response["new_job"]), field_names(&message["new_job"]));
+                    job = response;
                 }
             }
         }
@@ -219,7 +219,7 @@ async fn state_is_written_while_running() {
 }
 
 #[tokio::test]
-async fn bad_state_files_are_named() {
+async fn invalid_state_file_is_reported_and_left_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("devnet.json");
     let mut settings = config(1);

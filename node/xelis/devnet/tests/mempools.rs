@@ -23,7 +23,7 @@ fn executed(devnet: &Devnet) -> usize {
 
 /// Starts a network in which daemon 0 executed a transaction while partitioned, and its branch was
 /// then overtaken.
-async fn undone() -> (Devnet, Value) {
+async fn start_with_reverted_transaction() -> (Devnet, Value) {
     let devnet = start_with_two_daemons().await;
     fund(&devnet, 30);
     let built = build(&devnet, 0).await;
@@ -39,13 +39,13 @@ async fn undone() -> (Devnet, Value) {
 }
 
 #[tokio::test]
-async fn an_undone_transaction_is_announced_only_by_a_daemon_that_receives_it() {
-    let (devnet, data) = undone().await;
+async fn reverted_transaction_spreads_only_when_sent_to_another_daemon() {
+    let (devnet, data) = start_with_reverted_transaction().await;
     let urls = devnet.daemon_urls();
-    let rejected = refusal(&urls[0], "submit_transaction", data.clone()).await;
+    let rejected = call_error_kind(&urls[0], "submit_transaction", data.clone()).await;
     assert_eq!(rejected, "TX_ALREADY_IN_MEMPOOL");
     assert_eq!(pending(&devnet).await, [1, 0]);
-    ask(&urls[1], "submit_transaction", data).await;
+    call_ok(&urls[1], "submit_transaction", data).await;
     assert_eq!(pending(&devnet).await, [1, 1]);
     devnet.control().produce_blocks(1, None).unwrap();
     assert_eq!(executed(&devnet), 1);
@@ -53,8 +53,8 @@ async fn an_undone_transaction_is_announced_only_by_a_daemon_that_receives_it() 
 }
 
 #[tokio::test]
-async fn an_undone_transaction_is_in_the_next_block_of_its_own_daemon() {
-    let (devnet, _) = undone().await;
+async fn reverted_transaction_is_mined_only_by_its_own_daemon() {
+    let (devnet, _) = start_with_reverted_transaction().await;
     for (daemon, expected) in [(1, 0), (0, 1)] {
         control(&devnet, "produce_blocks", json!({"daemon": daemon})).await;
         assert_eq!(executed(&devnet), expected);
@@ -64,11 +64,11 @@ async fn an_undone_transaction_is_in_the_next_block_of_its_own_daemon() {
 
 #[tokio::test]
 async fn a_restarted_daemon_has_only_the_transactions_of_its_peers() {
-    let (devnet, data) = undone().await;
+    let (devnet, data) = start_with_reverted_transaction().await;
     restart(&devnet, 0).await;
     assert_eq!(pending(&devnet).await, [0, 0]);
 
-    ask(&devnet.daemon_url(), "submit_transaction", data).await;
+    call_ok(&devnet.daemon_url(), "submit_transaction", data).await;
     restart(&devnet, 0).await;
     restart(&devnet, 1).await;
     assert_eq!(pending(&devnet).await, [1, 1]);

@@ -7,22 +7,22 @@ use raftpool_pow::Algorithm;
 use serde_json::{Value, json};
 
 async fn template(url: &str, address: &str) -> (BlockHeader, Value) {
-    let answer = ask(url, "get_block_template", json!({ "address": address })).await;
-    (header(&answer), answer)
+    let response = call_ok(url, "get_block_template", json!({ "address": address })).await;
+    (header(&response), response)
 }
 
 /// Mines a block with real work and submits it.
 async fn mine(url: &str, address: &str) -> Hash {
-    let (header, answer) = template(url, address).await;
-    let header = header.with_work(&solve(header.miner_work(), &answer, true));
+    let (header, response) = template(url, address).await;
+    let header = header.with_work(&solve(header.miner_work(), &response, true));
     let params = submission(&header);
-    assert_eq!(ask(url, "submit_block", params.clone()).await, true);
-    assert_eq!(refusal(url, "submit_block", params).await, "ALREADY_IN_CHAIN");
+    assert_eq!(call_ok(url, "submit_block", params.clone()).await, true);
+    assert_eq!(call_error_kind(url, "submit_block", params).await, "ALREADY_IN_CHAIN");
     header.block_hash()
 }
 
 async fn block(url: &str, hash: Hash) -> Value {
-    ask(url, "get_block_by_hash", json!({ "hash": hash })).await
+    call_ok(url, "get_block_by_hash", json!({ "hash": hash })).await
 }
 
 #[tokio::test]
@@ -41,22 +41,28 @@ async fn block_is_mined_matures_and_pays_out() {
     let income = found["miner_reward"].as_u64().unwrap();
     assert_eq!(get(&wallet, "get_balance").await, income);
 
-    let payees = [devnet.control().address_of("a"), devnet.control().address_of("b")];
+    let payees = [devnet.control().address_from_seed("a"), devnet.control().address_from_seed("b")];
     let payments = [(payees[0].as_str(), 1_000_000), (payees[1].as_str(), 2_000_000)];
     let estimate =
-        ask(&wallet, "estimate_fees", json!({ "transfers": transfers(&payments) })).await;
-    let built = ask(&wallet, "build_transaction", build_params(&payments, 0)).await;
+        call_ok(&wallet, "estimate_fees", json!({ "transfers": transfers(&payments) })).await;
+    let built = call_ok(&wallet, "build_transaction", build_params(&payments, 0)).await;
     assert_eq!((&built["fee"], &built["size"]), (&estimate, &json!(1_865)));
     let bytes = hex::decode(built["tx_as_hex"].as_str().unwrap()).unwrap();
     let tx = built["hash"].as_str().unwrap();
     assert_eq!(blake3::hash(&bytes).to_hex().as_str(), tx);
 
     let data = json!({ "data": built["tx_as_hex"] });
-    assert_eq!(ask(&daemon, "submit_transaction", data.clone()).await, true);
-    assert_eq!(refusal(&daemon, "submit_transaction", data.clone()).await, "TX_ALREADY_IN_MEMPOOL");
+    assert_eq!(call_ok(&daemon, "submit_transaction", data.clone()).await, true);
+    assert_eq!(
+        call_error_kind(&daemon, "submit_transaction", data.clone()).await,
+        "TX_ALREADY_IN_MEMPOOL"
+    );
     let executing = mine(&daemon, &pool).await;
-    assert_eq!(refusal(&daemon, "submit_transaction", data).await, "TX_ALREADY_IN_BLOCKCHAIN");
-    let executor = ask(&daemon, "get_transaction_executor", json!({ "hash": tx })).await;
+    assert_eq!(
+        call_error_kind(&daemon, "submit_transaction", data).await,
+        "TX_ALREADY_IN_BLOCKCHAIN"
+    );
+    let executor = call_ok(&daemon, "get_transaction_executor", json!({ "hash": tx })).await;
     assert_eq!(executor["block_hash"], executing.to_string());
     assert_eq!(block(&daemon, executing).await["total_fees"], estimate);
 
@@ -69,20 +75,20 @@ async fn block_is_mined_matures_and_pays_out() {
 }
 
 #[tokio::test]
-async fn block_below_the_target_is_refused() {
+async fn block_with_insufficient_work_is_rejected() {
     for algorithm in [Algorithm::V1, Algorithm::V2, Algorithm::V3] {
         let mut config = config(1_000);
         config.algorithm = algorithm;
         let devnet = start(config).await;
         let url = devnet.daemon_url();
-        let (header, answer) = template(&url, &devnet.control().foreign_address()).await;
-        assert_eq!(answer["algorithm"], algorithm.to_string());
-        assert_eq!(answer["difficulty"], "1000");
-        let work = solve(header.miner_work(), &answer, false);
+        let (header, response) = template(&url, &devnet.control().foreign_address()).await;
+        assert_eq!(response["algorithm"], algorithm.to_string());
+        assert_eq!(response["difficulty"], "1000");
+        let work = solve(header.miner_work(), &response, false);
         let params = json!({
-            "block_template": answer["template"], "miner_work": hex::encode(work.to_bytes()),
+            "block_template": response["template"], "miner_work": hex::encode(work.to_bytes()),
         });
-        assert_eq!(refusal(&url, "submit_block", params).await, "INVALID_DIFFICULTY");
+        assert_eq!(call_error_kind(&url, "submit_block", params).await, "INVALID_DIFFICULTY");
         devnet.control().set_difficulty(2);
         mine(&url, &devnet.control().foreign_address()).await;
     }
@@ -97,29 +103,32 @@ async fn difficulty_above_64_bits_is_a_decimal_string() {
 }
 
 #[tokio::test]
-async fn wallet_remembers_what_it_built_until_cleared() {
+async fn wallet_caches_built_transactions_until_cleared() {
     let devnet = start(config(1)).await;
     let pool = fund(&devnet, 30);
     let wallet = devnet.wallet_url();
-    let payee = devnet.control().address_of("a");
+    let payee = devnet.control().address_from_seed("a");
     let mut accounts = devnet.control().state().accounts.into_iter();
     let own = accounts.find(|account| account.nonce == 0 && account.address == pool);
     let balance = own.unwrap().stable_balance_atomic;
     let half = [(payee.as_str(), balance * 2 / 3)];
-    let first = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
-    assert_eq!(refusal(&wallet, "build_transaction", build_params(&half, 0)).await, "PROOF");
+    let first = call_ok(&wallet, "build_transaction", build_params(&half, 0)).await;
+    assert_eq!(
+        call_error_kind(&wallet, "build_transaction", build_params(&half, 0)).await,
+        "PROOF"
+    );
     assert_eq!(get(&wallet, "clear_tx_cache").await, true);
-    let second = ask(&wallet, "build_transaction", build_params(&half, 0)).await;
+    let second = call_ok(&wallet, "build_transaction", build_params(&half, 0)).await;
     assert_ne!(first["hash"], second["hash"]);
     devnet.control().stop_wallet(0).await.unwrap();
     assert!(post(&wallet, None, request("get_address", Value::Null)).await.is_err());
     devnet.control().start_wallet(0).await.unwrap();
-    ask(&wallet, "build_transaction", build_params(&half, 0)).await;
+    call_ok(&wallet, "build_transaction", build_params(&half, 0)).await;
     assert!(devnet.control().state().mempool.is_empty(), "nothing may be sent by building");
 }
 
 #[tokio::test]
-async fn wallet_refuses_without_credentials_and_goes_offline() {
+async fn wallet_requires_credentials_and_reports_offline() {
     let devnet = start(config(1)).await;
     let body = request("get_address", Value::Null);
     for login in [None, Some(("wallet", "wrong"))] {
@@ -134,22 +143,22 @@ async fn wallet_refuses_without_credentials_and_goes_offline() {
 }
 
 #[tokio::test]
-async fn wallet_lists_what_each_nonce_paid() {
+async fn wallet_history_lists_transfers_with_nonce() {
     let devnet = start(config(1)).await;
     let pool = fund(&devnet, 30);
     let wallet = devnet.wallet_url();
-    let payee = devnet.control().address_of("a");
+    let payee = devnet.control().address_from_seed("a");
     let built = build(&devnet, 0).await;
     submit(&devnet, &built).await;
     let pending = get(&wallet, "get_pending_transactions").await;
     assert_eq!(pending[0]["hash"], built["hash"]);
     devnet.control().produce_blocks(1, None).unwrap();
-    let list = ask(&wallet, "list_transactions", json!({ "accept_coinbase": false })).await;
+    let list = call_ok(&wallet, "list_transactions", json!({ "accept_coinbase": false })).await;
     assert_eq!(list.as_array().unwrap().len(), 1);
     assert_eq!(list[0]["outgoing"]["nonce"], 0);
     assert_eq!(list[0]["outgoing"]["transfers"][0]["destination"], payee);
     let coinbases = json!({ "accept_outgoing": false, "accept_incoming": false, "limit": 3 });
-    let list = ask(&wallet, "list_transactions", coinbases).await;
+    let list = call_ok(&wallet, "list_transactions", coinbases).await;
     assert_eq!(list.as_array().unwrap().len(), 3);
     assert!(list[0]["coinbase"]["reward"].as_u64().unwrap() > 0);
     assert_eq!(get(&wallet, "get_address").await, pool);
@@ -161,53 +170,56 @@ async fn foreign_spend_uses_up_the_nonce() {
     fund(&devnet, 30);
     let built = build(&devnet, 0).await;
     let data = json!({ "data": built["tx_as_hex"] });
-    ask(&devnet.daemon_url(), "submit_transaction", data.clone()).await;
+    call_ok(&devnet.daemon_url(), "submit_transaction", data.clone()).await;
     let spent = control(&devnet, "foreign_spend", json!({ "amount_atomic": 7 })).await;
     let state = devnet.control().state();
     assert_eq!(state.executed.len(), 1);
     assert_eq!(json!(state.executed[0].hash), spent["hash"]);
-    assert_eq!(refusal(&devnet.daemon_url(), "submit_transaction", data).await, "INVALID_NONCE");
+    assert_eq!(
+        call_error_kind(&devnet.daemon_url(), "submit_transaction", data).await,
+        "INVALID_NONCE"
+    );
 }
 
 #[tokio::test]
-async fn faults_strike_as_ordered() {
+async fn injected_faults_take_effect() {
     let devnet = start(config(1)).await;
     fund(&devnet, 30);
     let daemon = devnet.daemon_url();
     let built = build(&devnet, 0).await;
     let body = request("submit_transaction", json!({ "data": built["tx_as_hex"] }));
     let send = || post(&daemon, None, body.clone());
-    let order =
+    let inject =
         |kind| devnet.control().fault(Fault::once(Endpoint::Daemon, "submit_transaction", kind));
 
-    order(FaultKind::AnswerLostBeforeDoing);
+    inject(FaultKind::AnswerLostBeforeDoing);
     assert!(send().await.is_err());
-    order(FaultKind::Http500);
+    inject(FaultKind::Http500);
     assert_eq!(send().await.unwrap().0, 500);
-    let refuse = json!({
+    let rejecting_fault = json!({
         "endpoint": "daemon", "method": "submit_transaction", "kind": "refuse",
         "error_kind": "MEMPOOL_MEMORY_LIMIT",
     });
-    control(&devnet, "fault", refuse).await;
+    control(&devnet, "fault", rejecting_fault).await;
     let (_, text) = send().await.unwrap();
     assert!(text.contains("MEMPOOL_MEMORY_LIMIT"), "{text}");
     assert!(devnet.control().state().mempool.is_empty(), "none of these may be carried out");
 
-    order(FaultKind::AnswerLostAfterDoing);
+    inject(FaultKind::AnswerLostAfterDoing);
     assert!(send().await.is_err());
     assert_eq!(devnet.control().state().mempool.len(), 1);
     devnet.control().drop_mempool();
-    order(FaultKind::TimeOutAfterDoing);
-    let mut silent = Box::pin(send());
+    inject(FaultKind::TimeOutAfterDoing);
+    let mut hanging = Box::pin(send());
     // The request has its own deadline, which also ends this loop if it is never executed.
     let mut is_executed = false;
     while !is_executed {
         is_executed = devnet.control().state().mempool.len() == 1;
         let wait = std::time::Duration::from_millis(150);
-        let response = tokio::time::timeout(wait, &mut silent).await;
+        let response = tokio::time::timeout(wait, &mut hanging).await;
         assert!(response.is_err(), "{response:?}");
     }
-    drop(silent);
+    drop(hanging);
     assert!(devnet.control().state().faults.is_empty());
     let (_, text) = send().await.unwrap();
     assert!(text.contains("TX_ALREADY_IN_MEMPOOL"), "{text}");
@@ -221,7 +233,7 @@ async fn stalled_and_dropped_transactions_do_not_execute() {
     let built = build(&devnet, 0).await;
     let data = json!({ "data": built["tx_as_hex"] });
     control(&devnet, "stall_execution", json!({ "stalled": true })).await;
-    ask(&daemon, "submit_transaction", data.clone()).await;
+    call_ok(&daemon, "submit_transaction", data.clone()).await;
     control(&devnet, "produce_blocks", json!({ "count": 3 })).await;
     assert!(devnet.control().state().executed.is_empty());
     let dropped = control(&devnet, "drop_mempool", json!({})).await;
@@ -229,13 +241,13 @@ async fn stalled_and_dropped_transactions_do_not_execute() {
     let unknown = call(&daemon, "get_transaction", json!({ "hash": built["hash"] })).await;
     assert_eq!(unknown["error"]["code"], -32_004);
     control(&devnet, "stall_execution", json!({ "stalled": false })).await;
-    ask(&daemon, "submit_transaction", data).await;
+    call_ok(&daemon, "submit_transaction", data).await;
     control(&devnet, "produce_blocks", json!({})).await;
     assert_eq!(devnet.control().state().executed.len(), 1);
 }
 
 #[tokio::test]
-async fn daemons_share_a_chain_until_one_is_cut_off() {
+async fn daemons_share_a_chain_until_one_is_partitioned() {
     let devnet = start_with_two_daemons().await;
     let urls = devnet.daemon_urls();
     let height = async |index: usize| get(&urls[index], "get_height").await;
@@ -249,7 +261,7 @@ async fn daemons_share_a_chain_until_one_is_cut_off() {
     let status = get(&urls[1], "p2p_status").await;
     assert_eq!((&status["our_topoheight"], &status["best_topoheight"]), (&json!(4), &json!(8)));
     assert_eq!(
-        refusal(&urls[0], "get_block_by_hash", json!({ "hash": own })).await,
+        call_error_kind(&urls[0], "get_block_by_hash", json!({ "hash": own })).await,
         "INVALID_PARAMS"
     );
 
@@ -266,16 +278,17 @@ async fn daemons_share_a_chain_until_one_is_cut_off() {
 }
 
 #[tokio::test]
-async fn control_calls_that_make_no_sense_are_refused() {
+async fn invalid_control_calls_are_rejected() {
     let devnet = start(config(1)).await;
-    let refused = |call, params, reason| assert_control_refused(&devnet, call, params, reason);
-    refused("rewind", json!({ "count": 5 }), "cannot rewind 5 blocks").await;
-    let stranger = json!({ "miner": "xel:bad" });
-    refused("produce_blocks", stranger, "not a valid address on this network").await;
-    refused("nonsense", json!({}), "nonsense").await;
+    let assert_rejected =
+        |call, params, reason| assert_control_rejected(&devnet, call, params, reason);
+    assert_rejected("rewind", json!({ "count": 5 }), "cannot rewind 5 blocks").await;
+    let bad_address = json!({ "miner": "xel:bad" });
+    assert_rejected("produce_blocks", bad_address, "not a valid address on this network").await;
+    assert_rejected("nonsense", json!({}), "nonsense").await;
     let fourth = json!({ "daemon": 3, "on": true });
-    refused("daemon", fourth, "daemon 3 does not exist").await;
-    refused("rewind", json!({ "cuont": 5 }), "cuont").await;
+    assert_rejected("daemon", fourth, "daemon 3 does not exist").await;
+    assert_rejected("rewind", json!({ "cuont": 5 }), "cuont").await;
 }
 
 #[tokio::test]

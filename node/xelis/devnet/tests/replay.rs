@@ -27,16 +27,16 @@ const RANDOM_FIELDS: [&str; 8] = [
 const NOT_SIMULATED: [&str; 2] = ["sign_data", "verify_signed_data"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Values {
-    Compared,
+enum ValueCheck {
+    Exact,
     /// Only the mapping of hashes and addresses must be consistent.
-    Named,
+    Identifiers,
     Ignored,
 }
 
 struct Replay {
     devnet: Devnet,
-    values: Values,
+    values: ValueCheck,
     /// Maps recorded hashes, addresses, templates and transactions to their simulated counterparts.
     names: HashMap<String, String>,
     /// Recorded templates, paired with their simulated counterparts.
@@ -44,7 +44,7 @@ struct Replay {
 }
 
 impl Replay {
-    async fn new(difficulty: u128, values: Values, dialect: Dialect) -> Self {
+    async fn new(difficulty: u128, values: ValueCheck, dialect: Dialect) -> Self {
         let mut config = config(difficulty);
         config.p2p_peers = None;
         config.dialect = dialect;
@@ -169,7 +169,7 @@ impl Replay {
             (Value::Number(_), Value::Number(_)) | (Value::Bool(_), Value::Bool(_)) => {
                 let name = path.rsplit('/').next().unwrap_or_default();
                 let is_proof = context.contains("build") && path.contains("proof");
-                if self.values == Values::Compared && !RANDOM_FIELDS.contains(&name) && !is_proof {
+                if self.values == ValueCheck::Exact && !RANDOM_FIELDS.contains(&name) && !is_proof {
                     let is_byte = ["commitment", "handle", "receiver_handle", "sender_handle"]
                         .iter()
                         .any(|part| path.contains(part))
@@ -199,7 +199,7 @@ impl Replay {
         if is_number(expected) {
             assert!(is_number(actual), "{context} at {path}: {actual}");
             assert!(
-                self.values != Values::Compared || expected == actual,
+                self.values != ValueCheck::Exact || expected == actual,
                 "{context} at {path}: {actual}"
             );
             return;
@@ -210,7 +210,7 @@ impl Replay {
         {
             self.templates.push((recorded, ours));
         }
-        if self.values != Values::Ignored
+        if self.values != ValueCheck::Ignored
             && let Some(known) = self.names.get(expected)
         {
             assert_eq!(known, actual, "{context} at {path}: stood for something else before");
@@ -229,8 +229,8 @@ fn sorted(list: &[Value]) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn daemon_answers_as_recorded() {
-    let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
+async fn daemon_responses_match_recording() {
+    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
     replay.grow_to(8);
     for (index, line) in recorded("daemon-rpc.jsonl").iter().enumerate() {
         replay.play(index + 1, line).await;
@@ -238,11 +238,11 @@ async fn daemon_answers_as_recorded() {
 }
 
 #[tokio::test]
-async fn payouts_go_as_recorded() {
+async fn payout_responses_match_recording() {
     // The lines at which the recorded chain's length changed, with its topoheight.
     let lengths = [(1, 44), (26, 45), (34, 71), (68, 72), (74, 71), (77, 72), (78, 73), (82, 101)];
     let later = [("amount zero", 102), ("ends", 128)];
-    let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
+    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
     for (index, line) in recorded("payout.jsonl").iter().enumerate() {
         let number = index + 1;
         if let Some((_, topoheight)) = lengths.iter().find(|(at, _)| *at == number) {
@@ -263,8 +263,8 @@ async fn payouts_go_as_recorded() {
 }
 
 #[tokio::test]
-async fn competing_and_late_blocks_are_seen_as_recorded() {
-    let mut replay = Replay::new(1, Values::Ignored, Dialect::V1_23).await;
+async fn competing_and_late_blocks_match_recording() {
+    let mut replay = Replay::new(1, ValueCheck::Ignored, Dialect::V1_23).await;
     replay.grow_to(129);
     let blocks_before = [
         ("template merging the tips", 0),
@@ -295,11 +295,11 @@ async fn competing_and_late_blocks_are_seen_as_recorded() {
 async fn pay_25_times(devnet: &Devnet) {
     let control = devnet.control();
     let pool = fund(devnet, 60);
-    let payees = ["a", "b"].map(|seed| control.address_of(seed));
+    let payees = ["a", "b"].map(|seed| control.address_from_seed(seed));
     for nonce in 0..25 {
         let payments = [(payees[0].as_str(), 2_000), (payees[1].as_str(), 1_000)];
         let params = build_params(&payments, nonce);
-        let built = ask(&devnet.wallet_url(), "build_transaction", params).await;
+        let built = call_ok(&devnet.wallet_url(), "build_transaction", params).await;
         submit(devnet, &built).await;
         control.produce_blocks(1, None).unwrap();
         if nonce == 23 || nonce < 20 {
@@ -310,8 +310,8 @@ async fn pay_25_times(devnet: &Devnet) {
 }
 
 #[tokio::test]
-async fn what_came_after_the_release_answers_as_recorded() {
-    let mut replay = Replay::new(1, Values::Named, Dialect::After1_23).await;
+async fn after_1_23_dialect_matches_recording() {
+    let mut replay = Replay::new(1, ValueCheck::Identifiers, Dialect::After1_23).await;
     pay_25_times(&replay.devnet).await;
     let lines = recorded("after-1.23.jsonl");
     let own = replay.devnet.control().wallet_address();
@@ -326,7 +326,7 @@ async fn what_came_after_the_release_answers_as_recorded() {
                 replay.names[lines[9]["response"]["result"][2]["hash"].as_str().unwrap()].clone();
             let params = json!({ "hash": third });
             let daemon = replay.devnet.daemon_url();
-            let executor = ask(&daemon, "get_transaction_executor", params).await;
+            let executor = call_ok(&daemon, "get_transaction_executor", params).await;
             let topoheight = executor["block_topoheight"].as_u64().unwrap();
             line["request"]["params"]["max_topoheight"] = json!(topoheight - 1);
         }

@@ -141,9 +141,7 @@ pub enum MinerError {
     #[error("at least one thread is required")]
     NoThread,
     #[error("invalid throttle {part}: expected a value above 0 and at most 1")]
-    Throttle {
-        part: f32,
-    },
+    Throttle { part: f32 },
     #[error(
         "invalid pool address `{text}`: expected a host and port, such as pool.example.com:3333"
     )]
@@ -180,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_pool_address_is_refused() {
+    fn invalid_pool_addresses_are_rejected() {
         for text in [
             "",
             "pool",
@@ -203,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_configurations_are_refused() {
+    fn invalid_configurations_are_rejected() {
         let good = MinerConfig {
             pools: vec!["pool:1".parse().unwrap()],
             address: String::new(),
@@ -216,17 +214,17 @@ mod tests {
             timing: Timing::default(),
         };
         assert!(good.validate().is_ok());
-        let problem = |change: &dyn Fn(&mut MinerConfig)| {
+        let error_for = |change: &dyn Fn(&mut MinerConfig)| {
             let mut bad = good.clone();
             change(&mut bad);
             bad.validate().unwrap_err()
         };
-        let no_pool = problem(&|bad| bad.pools.clear());
+        let no_pool = error_for(&|bad| bad.pools.clear());
         assert!(matches!(no_pool, MinerError::NoPool));
-        let no_thread = problem(&|bad| bad.threads = 0);
+        let no_thread = error_for(&|bad| bad.threads = 0);
         assert!(matches!(no_thread, MinerError::NoThread));
         for part in [0.0, -1.0, 1.01, f32::NAN] {
-            let throttled = problem(&|bad| bad.throttle = Some(part));
+            let throttled = error_for(&|bad| bad.throttle = Some(part));
             assert!(matches!(throttled, MinerError::Throttle { .. }), "{part}");
         }
     }

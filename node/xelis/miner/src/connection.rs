@@ -23,9 +23,9 @@ use crate::protocol::{self, AUTHORIZE_ID, Identity, Message, Notification, SUBSC
 /// A pool that accepts no data for this long is considered dead.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of consecutive malformed lines after which the peer is assumed not to be a pool.
-const SENSELESS_MAX: u32 = 100;
+const MALFORMED_LINES_MAX: u32 = 100;
 /// Maximum number of messages buffered before the first job. Real pools send only a few.
-const EARLY_MAX: usize = 256;
+const EARLY_MESSAGES_MAX: usize = 256;
 
 /// The reason why a connection failed or ended.
 #[derive(Debug, thiserror::Error)]
@@ -49,7 +49,7 @@ pub(crate) enum ConnectionError {
     #[error("the pool requested a reconnect")]
     Reconnect,
     #[error("subscription rejected: {0}")]
-    SubscriptionRefused(String),
+    SubscriptionRejected(String),
     #[error("the subscription response is missing the extra nonce or public key")]
     SubscriptionUnusable,
     #[error("not authorized: {0}")]
@@ -63,9 +63,14 @@ pub(crate) enum ConnectionError {
 pub(crate) enum Incoming {
     Job(Arc<Job>),
     /// The response to a submitted share.
-    Answer { id: u64, result: Result<serde_json::Value, String> },
+    Response {
+        id: u64,
+        result: Result<serde_json::Value, String>,
+    },
     /// A liveness check from the pool.
-    Ping { id: serde_json::Value },
+    Ping {
+        id: serde_json::Value,
+    },
     /// An event that is only for display.
     Event(MinerEvent),
 }
@@ -82,7 +87,7 @@ pub(crate) struct Connection {
     is_authorized: bool,
     difficulty: Option<Difficulty>,
     notification: Option<Notification>,
-    senseless_in_a_row: u32,
+    consecutive_malformed: u32,
     /// Messages read during the handshake that have not been returned yet.
     early: VecDeque<Incoming>,
 }
@@ -111,16 +116,16 @@ impl Connection {
             is_authorized: false,
             difficulty: None,
             notification: None,
-            senseless_in_a_row: 0,
+            consecutive_malformed: 0,
             early: VecDeque::new(),
         };
-        timeout(timing.handshake_timeout, connection.shake_hands(config))
+        timeout(timing.handshake_timeout, connection.handshake(config))
             .await
             .map_err(|_| ConnectionError::HandshakeTimeout(timing.handshake_timeout))??;
         Ok(connection)
     }
 
-    async fn shake_hands(&mut self, config: &MinerConfig) -> Result<(), ConnectionError> {
+    async fn handshake(&mut self, config: &MinerConfig) -> Result<(), ConnectionError> {
         let subscribe = protocol::subscribe(&config.agent);
         let authorize = protocol::authorize(&config.address, &config.worker, &config.password);
         self.send(&(subscribe + &authorize)).await?;
@@ -128,7 +133,7 @@ impl Connection {
         while !(has_job && self.is_authorized) {
             match self.read().await? {
                 Some(Incoming::Ping { id }) => self.send(&protocol::pong(&id)).await?,
-                Some(_) if self.early.len() >= EARLY_MAX => {
+                Some(_) if self.early.len() >= EARLY_MESSAGES_MAX => {
                     return Err(ConnectionError::NotStratum);
                 }
                 Some(incoming) => {
@@ -180,28 +185,30 @@ impl Connection {
         };
         match message {
             Ok(message) => {
-                self.senseless_in_a_row = 0;
-                self.note(message)
+                self.consecutive_malformed = 0;
+                self.handle_message(message)
             }
-            Err(_) if self.senseless_in_a_row >= SENSELESS_MAX => Err(ConnectionError::NotStratum),
-            Err(what) => {
-                self.senseless_in_a_row += 1;
-                Ok(Some(Incoming::Event(MinerEvent::Ignored { what })))
+            Err(_) if self.consecutive_malformed >= MALFORMED_LINES_MAX => {
+                Err(ConnectionError::NotStratum)
+            }
+            Err(reason) => {
+                self.consecutive_malformed += 1;
+                Ok(Some(Incoming::Event(MinerEvent::Ignored { reason })))
             }
         }
     }
 
     /// Applies a message to the connection's state, and returns anything that the caller must
     /// handle.
-    fn note(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
+    fn handle_message(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
         Ok(match message {
-            Message::Answer(SUBSCRIBE_ID, result) => {
-                let result = result.map_err(ConnectionError::SubscriptionRefused)?;
+            Message::Response(SUBSCRIBE_ID, result) => {
+                let result = result.map_err(ConnectionError::SubscriptionRejected)?;
                 let identity = protocol::parse_subscription(&result);
                 self.identity = Some(identity.ok_or(ConnectionError::SubscriptionUnusable)?);
                 None
             }
-            Message::Answer(AUTHORIZE_ID, result) => {
+            Message::Response(AUTHORIZE_ID, result) => {
                 let result = result.map_err(ConnectionError::NotAuthorized)?;
                 if result != serde_json::Value::Bool(true) {
                     return Err(ConnectionError::NotAuthorized(format!(
@@ -211,7 +218,7 @@ impl Connection {
                 self.is_authorized = true;
                 None
             }
-            Message::Answer(id, result) => Some(Incoming::Answer { id, result }),
+            Message::Response(id, result) => Some(Incoming::Response { id, result }),
             Message::SetDifficulty(difficulty) => {
                 let is_first = self.difficulty.replace(difficulty).is_none();
                 // A new difficulty applies from the next job on. The first one also completes a job
@@ -233,8 +240,8 @@ impl Connection {
             }
             Message::Reconnect => return Err(ConnectionError::Reconnect),
             Message::UnknownMethod(method) => {
-                let what = format!("an unknown message, {method}");
-                Some(Incoming::Event(MinerEvent::Ignored { what }))
+                let reason = format!("an unknown message, {method}");
+                Some(Incoming::Event(MinerEvent::Ignored { reason }))
             }
         })
     }

@@ -19,18 +19,11 @@ pub enum Severity {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MinerEvent {
     /// A connection attempt has started.
-    Connecting {
-        pool: PoolAddress,
-    },
+    Connecting { pool: PoolAddress },
     /// The pool accepted the miner and sent a first job.
-    Connected {
-        pool: PoolAddress,
-    },
+    Connected { pool: PoolAddress },
     /// A connection failed or ended.
-    Disconnected {
-        pool: PoolAddress,
-        reason: String,
-    },
+    Disconnected { pool: PoolAddress, reason: String },
     /// The miner switched to a new job.
     NewJob {
         job_id: String,
@@ -48,14 +41,9 @@ pub enum MinerEvent {
         reason: String,
     },
     /// The pool sent a message to display.
-    PoolMessage {
-        severity: Severity,
-        text: String,
-    },
+    PoolMessage { severity: Severity, text: String },
     /// A malformed or unknown message from the pool was ignored.
-    Ignored {
-        what: String,
-    },
+    Ignored { reason: String },
 }
 
 impl fmt::Display for MinerEvent {
@@ -79,7 +67,7 @@ impl fmt::Display for MinerEvent {
                 Severity::Error => write!(formatter, "pool error: {text}"),
                 Severity::Debug => write!(formatter, "pool debug: {text}"),
             },
-            MinerEvent::Ignored { what } => write!(formatter, "ignored: {what}"),
+            MinerEvent::Ignored { reason } => write!(formatter, "ignored: {reason}"),
         }
     }
 }

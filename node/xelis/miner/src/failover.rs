@@ -9,10 +9,10 @@ use crate::config::PoolAddress;
 use crate::connection::{Connection, ConnectionError};
 use crate::events::MinerEvent;
 use crate::job::FoundShare;
-use crate::session::{End, Return, Session, Shared};
+use crate::session::{End, PrimaryConnection, Session, Shared};
 
 /// A connection that lasts this long counts as healthy even without an accepted share.
-const GOOD_AFTER: Duration = Duration::from_secs(60);
+const HEALTHY_AFTER: Duration = Duration::from_secs(60);
 
 /// Mines until the miner shuts down.
 pub(crate) async fn mine(shared: &Shared, mut shares: mpsc::Receiver<FoundShare>) {
@@ -26,7 +26,7 @@ pub(crate) async fn mine(shared: &Shared, mut shares: mpsc::Receiver<FoundShare>
                 None => continue,
             },
         };
-        reached = failover.mine_over(connection, &mut shares).await;
+        reached = failover.run_session(connection, &mut shares).await;
     }
     while shares.try_recv().is_ok() {
         shared.counters.count_lost(1);
@@ -50,14 +50,14 @@ impl Failover<'_> {
 
     /// Connects to the current pool after the backoff. Advances to the next pool on failure.
     async fn connect(&mut self) -> Option<Connection> {
-        let pause = self.pause();
+        let backoff = self.backoff();
         let shared = self.shared;
         let pool = self.pool().clone();
         self.connections += 1;
         let attempt = async {
-            sleep(pause).await;
-            shared.counters.note_connecting(&pool);
-            shared.tell(MinerEvent::Connecting { pool: pool.clone() });
+            sleep(backoff).await;
+            shared.counters.record_connecting(&pool);
+            shared.emit(MinerEvent::Connecting { pool: pool.clone() });
             Connection::open(self.connections, &pool, &shared.config).await
         };
         let result = tokio::select! {
@@ -68,34 +68,34 @@ impl Failover<'_> {
     }
 
     /// Mines on a connection. Returns a connection to the primary pool if it has recovered.
-    async fn mine_over(
+    async fn run_session(
         &mut self,
         connection: Connection,
         shares: &mut mpsc::Receiver<FoundShare>,
     ) -> Option<Connection> {
         let shared = self.shared;
-        shared.counters.note_connected(&connection.pool);
-        shared.tell(MinerEvent::Connected { pool: connection.pool.clone() });
+        shared.counters.record_connected(&connection.pool);
+        shared.emit(MinerEvent::Connected { pool: connection.pool.clone() });
         let started = Instant::now();
-        let better: Return<'_> = if self.pool_idx == 0 {
+        let primary: PrimaryConnection<'_> = if self.pool_idx == 0 {
             Box::pin(std::future::pending())
         } else {
-            Box::pin(reach_first_pool(shared, &mut self.connections))
+            Box::pin(wait_for_primary(shared, &mut self.connections))
         };
-        let (end, was_credited) = Session::new(shared, connection).run(shares, better).await;
-        if was_credited || started.elapsed() >= GOOD_AFTER {
+        let (end, was_credited) = Session::new(shared, connection).run(shares, primary).await;
+        if was_credited || started.elapsed() >= HEALTHY_AFTER {
             self.failures = 0;
         }
         match end {
             End::Cancelled => {
-                shared.counters.note_disconnected(None);
+                shared.counters.record_disconnected(None);
                 None
             }
             End::Lost(error) => {
                 self.fail(&error);
                 None
             }
-            End::Better(connection) => {
+            End::PrimaryRecovered(connection) => {
                 self.pool_idx = 0;
                 Some(*connection)
             }
@@ -104,33 +104,33 @@ impl Failover<'_> {
 
     fn fail(&mut self, error: &ConnectionError) {
         let reason = error.to_string();
-        self.shared.counters.note_disconnected(Some(&reason));
-        self.shared.tell(MinerEvent::Disconnected { pool: self.pool().clone(), reason });
+        self.shared.counters.record_disconnected(Some(&reason));
+        self.shared.emit(MinerEvent::Disconnected { pool: self.pool().clone(), reason });
         self.failures = self.failures.saturating_add(1);
         self.pool_idx = (self.pool_idx + 1) % self.shared.config.pools.len();
     }
 
     /// Returns zero until all pools have been tried, then a backoff that doubles with each pass.
-    fn pause(&self) -> Duration {
+    fn backoff(&self) -> Duration {
         let timing = &self.shared.config.timing;
         let rounds = self.failures / self.shared.config.pools.len() as u32;
         if rounds == 0 {
             return Duration::ZERO;
         }
         let doubled = timing.backoff_min.saturating_mul(1 << (rounds - 1).min(16));
-        spread(doubled.min(timing.backoff_max), self.shared.config.nonce_seed, self.failures)
+        jittered(doubled.min(timing.backoff_max), self.shared.config.nonce_seed, self.failures)
     }
 }
 
 /// Shortens a delay by up to half, differently for each miner, so that miners that lost the same
 /// pool do not all reconnect at once.
-fn spread(pause: Duration, seed: u64, failures: u32) -> Duration {
+fn jittered(backoff: Duration, seed: u64, failures: u32) -> Duration {
     let mixed = (seed ^ u64::from(failures)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
-    pause.mul_f64(1.0 - mixed as f64 / f64::from(u32::MAX) / 2.0)
+    backoff.mul_f64(1.0 - mixed as f64 / f64::from(u32::MAX) / 2.0)
 }
 
 /// Retries the primary pool periodically until a connection succeeds.
-async fn reach_first_pool(shared: &Shared, connections: &mut u64) -> Box<Connection> {
+async fn wait_for_primary(shared: &Shared, connections: &mut u64) -> Box<Connection> {
     let pool = &shared.config.pools[0];
     loop {
         sleep(shared.config.timing.return_interval).await;
@@ -147,11 +147,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_differ_between_miners_and_stay_in_bounds() {
-        let pause = Duration::from_secs(10);
-        let pauses: Vec<Duration> = (0..1000).map(|seed| spread(pause, seed, 3)).collect();
-        assert!(pauses.iter().all(|spread| (pause / 2..=pause).contains(spread)));
-        let early = pauses.iter().filter(|spread| **spread < pause * 3 / 4).count();
+    fn backoff_jitter_varies_by_miner_and_stays_in_bounds() {
+        let backoff = Duration::from_secs(10);
+        let delays: Vec<Duration> = (0..1000).map(|seed| jittered(backoff, seed, 3)).collect();
+        assert!(delays.iter().all(|jittered| (backoff / 2..=backoff).contains(jittered)));
+        let early = delays.iter().filter(|jittered| **jittered < backoff * 3 / 4).count();
         assert!((300..700).contains(&early), "{early} of 1000 are in the first half");
     }
 }

@@ -12,7 +12,7 @@ use crate::job::{FoundShare, Job, JobBoard};
 use crate::stats::Counters;
 
 /// Shorter sleeps are accumulated, because the OS wakes threads late.
-const REST_MIN: Duration = Duration::from_millis(2);
+const SLEEP_MIN: Duration = Duration::from_millis(2);
 
 /// A thread that searches one part of the nonce space.
 pub(crate) struct HashingThread {
@@ -39,15 +39,15 @@ impl HashingThread {
         let mut hasher = Hasher::new();
         // The nonce keeps counting across jobs, so none is tried twice even if a job is repeated.
         let mut nonce = self.first_nonce;
-        let mut owed_rest = Duration::ZERO;
+        let mut sleep_debt = Duration::ZERO;
         while let Some((generation, job)) = self.board.wait_for_job() {
             while self.board.generation() == generation {
                 let started = Instant::now();
                 self.try_nonce(&mut hasher, &job, nonce);
                 nonce = nonce.wrapping_add(1);
-                if let Some(part) = self.throttle {
-                    owed_rest += rest_for(started.elapsed(), part);
-                    owed_rest = self.pay_rest(generation, owed_rest);
+                if let Some(duty_cycle) = self.throttle {
+                    sleep_debt += throttle_delay(started.elapsed(), duty_cycle);
+                    sleep_debt = self.sleep_off(generation, sleep_debt);
                 }
             }
         }
@@ -69,20 +69,20 @@ impl HashingThread {
     }
 
     /// Sleeps for the accumulated throttle delay and returns the remainder.
-    fn pay_rest(&self, generation: u64, owed: Duration) -> Duration {
-        if owed < REST_MIN {
+    fn sleep_off(&self, generation: u64, owed: Duration) -> Duration {
+        if owed < SLEEP_MIN {
             return owed;
         }
         let started = Instant::now();
-        self.board.rest(generation, owed);
+        self.board.sleep(generation, owed);
         owed.saturating_sub(started.elapsed())
     }
 }
 
 /// Returns how long to sleep after `worked` to achieve the duty cycle.
-fn rest_for(worked: Duration, part: f32) -> Duration {
-    let part = f64::from(part).clamp(0.001, 1.0);
-    worked.mul_f64(1.0 / part - 1.0)
+fn throttle_delay(worked: Duration, duty_cycle: f32) -> Duration {
+    let duty_cycle = f64::from(duty_cycle).clamp(0.001, 1.0);
+    worked.mul_f64(1.0 / duty_cycle - 1.0)
 }
 
 #[cfg(test)]
@@ -101,15 +101,15 @@ mod tests {
     }
 
     #[test]
-    fn rest_makes_work_the_given_part() {
+    fn throttle_delay_yields_requested_duty_cycle() {
         let worked = Duration::from_millis(100);
-        assert_eq!(rest_for(worked, 1.0), Duration::ZERO);
-        assert_eq!(rest_for(worked, 0.5), worked);
-        assert_eq!(rest_for(worked, 0.25), 3 * worked);
+        assert_eq!(throttle_delay(worked, 1.0), Duration::ZERO);
+        assert_eq!(throttle_delay(worked, 0.5), worked);
+        assert_eq!(throttle_delay(worked, 0.25), 3 * worked);
     }
 
     #[test]
-    fn a_throttled_thread_rests_most_of_the_time() {
+    fn throttled_thread_sleeps_most_of_the_time() {
         const HASHES: u64 = 30;
         let difficulty = Difficulty::from_u128(u128::MAX).unwrap();
         let job = Arc::new(Job {

@@ -75,7 +75,7 @@ impl JobBoard {
     }
 
     /// Sleeps for `duration`, or until the generation changes.
-    pub(crate) fn rest(&self, generation: u64, duration: Duration) {
+    pub(crate) fn sleep(&self, generation: u64, duration: Duration) {
         let mut job = self.job.lock();
         let is_same = |_: &mut _| self.generation() == generation;
         // The result can be ignored, because the caller rechecks the generation.

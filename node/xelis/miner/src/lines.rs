@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_come_whole_however_they_are_cut() {
+    fn lines_are_reassembled_across_reads() {
         assert_eq!(decode(&[b"a", b"b\r\n\nc\nrest"]), [text("ab"), text(""), text("c")]);
     }
 
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_text_do_not_matter() {
+    fn invalid_utf8_does_not_affect_next_line() {
         assert_eq!(decode(&[b"\xff\xfe\nok\n"])[1], text("ok"));
     }
 }

@@ -12,28 +12,28 @@
 //! Reading order: [`config`](LoadConfig), [`run`], one emulated miner ([`miner`], [`schedule`],
 //! [`session`], [`stratum`], [`getwork`]), and the [`report`](LoadReport).
 
-mod chance;
 mod config;
-mod cost;
+mod connect_limiter;
 mod getwork;
 mod jobs;
 mod miner;
-mod mining;
-mod pace;
 mod report;
+mod resource_usage;
+mod rng;
 mod run;
+mod schedule;
 mod session;
 mod share;
 mod stratum;
 mod tally;
 mod text;
 mod tls;
-mod wire;
+mod transport;
 
 pub use config::{LoadConfig, LoadError, LoadProtocol, Mix, Rate, STALE_AGE_JOBS};
 pub use report::{
-    FanOutReport, JobReport, KindReport, LoadReport, OwnReport, Quantiles, RefusalReport,
+    FanOutReport, GeneratorReport, JobReport, KindReport, LoadReport, Quantiles, RejectionReport,
 };
-pub use run::Load;
-pub use share::Kind;
+pub use run::LoadTest;
+pub use share::ShareKind;
 pub use tls::{LoadTls, Trust};

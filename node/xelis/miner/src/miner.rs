@@ -18,9 +18,9 @@ use crate::session::Shared;
 use crate::stats::{Counters, MinerStats};
 
 /// Maximum number of shares queued for the connection. Further ones are counted as lost.
-const SHARES_WAITING_MAX: usize = 1024;
+const SHARE_QUEUE_CAPACITY: usize = 1024;
 /// Number of events buffered for a slow reader. Older ones are dropped.
-const EVENTS_KEPT: usize = 1024;
+const EVENT_QUEUE_CAPACITY: usize = 1024;
 
 /// A running miner. Dropping it stops it without waiting.
 #[derive(Debug)]
@@ -38,8 +38,8 @@ impl Miner {
     /// Must be called within a Tokio runtime.
     pub fn start(config: MinerConfig) -> Result<Self, MinerError> {
         config.validate()?;
-        let (events, first_events) = broadcast::channel(EVENTS_KEPT);
-        let (sender, receiver) = mpsc::channel(SHARES_WAITING_MAX);
+        let (events, first_events) = broadcast::channel(EVENT_QUEUE_CAPACITY);
+        let (sender, receiver) = mpsc::channel(SHARE_QUEUE_CAPACITY);
         let shared = Arc::new(Shared {
             config,
             board: Arc::new(JobBoard::default()),

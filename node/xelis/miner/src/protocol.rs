@@ -25,7 +25,7 @@ const JOB_ID_BYTES_MAX: usize = 256;
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Message {
     /// The response to the request with this ID. An error contains the pool's message.
-    Answer(u64, Result<Value, String>),
+    Response(u64, Result<Value, String>),
     SetDifficulty(Difficulty),
     Notify(Notification),
     SetExtraNonce(Identity),
@@ -84,9 +84,9 @@ fn line(message: &Value) -> String {
 /// Parses one line. The error describes the malformed input.
 pub(crate) fn parse(line: &str) -> Result<Message, String> {
     let message: Value = serde_json::from_str(line)
-        .map_err(|_| format!("a line that is not JSON: {}", clean(line)))?;
+        .map_err(|_| format!("a line that is not JSON: {}", sanitize(line)))?;
     let Some(method) = message.get("method").and_then(Value::as_str) else {
-        return parse_answer(&message);
+        return parse_response(&message);
     };
     let params = message.get("params").unwrap_or(&Value::Null);
     match method {
@@ -98,7 +98,7 @@ pub(crate) fn parse(line: &str) -> Result<Message, String> {
         "mining.ping" => Ok(Message::Ping(message["id"].clone())),
         "mining.print" | "client.show_message" => Ok(parse_print(params)),
         "mining.reconnect" | "client.reconnect" => Ok(Message::Reconnect),
-        _ => Ok(Message::UnknownMethod(clean(method))),
+        _ => Ok(Message::UnknownMethod(sanitize(method))),
     }
 }
 
@@ -118,7 +118,7 @@ fn parse_identity(extra_nonce: &Value, pool_key: &Value) -> Option<Identity> {
     })
 }
 
-fn parse_answer(message: &Value) -> Result<Message, String> {
+fn parse_response(message: &Value) -> Result<Message, String> {
     let id = match message.get("id") {
         Some(Value::Number(id)) => id.as_u64(),
         Some(Value::String(id)) => id.parse().ok(),
@@ -127,11 +127,11 @@ fn parse_answer(message: &Value) -> Result<Message, String> {
     let error = &message["error"];
     let error = (!error.is_null()).then(|| error_text(error));
     match (id, error) {
-        (Some(id), Some(error)) => Ok(Message::Answer(id, Err(error))),
-        (Some(id), None) => Ok(Message::Answer(id, Ok(message["result"].clone()))),
+        (Some(id), Some(error)) => Ok(Message::Response(id, Err(error))),
+        (Some(id), None) => Ok(Message::Response(id, Ok(message["result"].clone()))),
         (None, Some(error)) => Ok(Message::Print(Severity::Error, error)),
         (None, None) => {
-            Err(format!("neither a request nor a response: {}", clean(&message.to_string())))
+            Err(format!("neither a request nor a response: {}", sanitize(&message.to_string())))
         }
     }
 }
@@ -142,7 +142,7 @@ fn error_text(error: &Value) -> String {
         Value::Array(parts) => parts.get(1).and_then(Value::as_str),
         _ => error.get("message").and_then(Value::as_str),
     };
-    text.map_or_else(|| clean(&error.to_string()), clean)
+    text.map_or_else(|| sanitize(&error.to_string()), sanitize)
 }
 
 fn parse_difficulty(value: &Value) -> Result<Difficulty, String> {
@@ -158,7 +158,7 @@ fn parse_difficulty(value: &Value) -> Result<Difficulty, String> {
         Value::String(text) => text.parse().ok(),
         _ => None,
     };
-    difficulty.ok_or_else(|| format!("a difficulty of {}", clean(&value.to_string())))
+    difficulty.ok_or_else(|| format!("a difficulty of {}", sanitize(&value.to_string())))
 }
 
 fn parse_notification(params: &Value) -> Result<Notification, String> {
@@ -167,15 +167,15 @@ fn parse_notification(params: &Value) -> Result<Notification, String> {
         Value::Number(id) => id.to_string(),
         _ => return Err("a job without a valid ID".to_owned()),
     };
-    let about = |what: &str| format!("job {} {what}", clean(&job_id));
+    let job_error = |problem: &str| format!("job {} {problem}", sanitize(&job_id));
     let timestamp = params[1].as_str().filter(|digits| digits.len() <= 16);
     let timestamp_ms = timestamp
         .and_then(|digits| u64::from_str_radix(digits, 16).ok())
-        .ok_or_else(|| about("without a hexadecimal timestamp"))?;
+        .ok_or_else(|| job_error("without a hexadecimal timestamp"))?;
     let work_hash =
-        hex_array(&params[2]).ok_or_else(|| about("without a work hash of 64 digits"))?;
-    let algorithm = params[3].as_str().ok_or_else(|| about("without an algorithm"))?;
-    let algorithm = algorithm.parse().map_err(|error| about(&format!("with an {error}")))?;
+        hex_array(&params[2]).ok_or_else(|| job_error("without a work hash of 64 digits"))?;
+    let algorithm = params[3].as_str().ok_or_else(|| job_error("without an algorithm"))?;
+    let algorithm = algorithm.parse().map_err(|error| job_error(&format!("with an {error}")))?;
     Ok(Notification { job_id, timestamp_ms, work_hash, algorithm })
 }
 
@@ -190,7 +190,7 @@ fn parse_print(params: &Value) -> Message {
         3 => Severity::Debug,
         _ => Severity::Info,
     };
-    Message::Print(severity, clean(text))
+    Message::Print(severity, sanitize(text))
 }
 
 fn hex_array(value: &Value) -> Option<[u8; 32]> {
@@ -201,7 +201,7 @@ fn hex_array(value: &Value) -> Option<[u8; 32]> {
 
 /// Truncates a pool's text and removes control characters, so that it is safe to print to a
 /// terminal.
-pub(crate) fn clean(text: &str) -> String {
+pub(crate) fn sanitize(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(TEXT_MAX_CHARS).collect()
 }
 

@@ -19,7 +19,7 @@ use crate::protocol::{self, FIRST_SUBMIT_ID};
 use crate::stats::{Counters, SAMPLE_INTERVAL};
 
 /// Maximum number of shares that await a response. A pool that does not respond gets no more.
-const UNANSWERED_MAX: usize = 4096;
+const IN_FLIGHT_MAX: usize = 4096;
 
 /// State shared by the threads, the connection and the caller.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn tell(&self, event: MinerEvent) {
+    pub(crate) fn emit(&self, event: MinerEvent) {
         tracing::debug!(%event, "miner");
         // It is not an error if there are no subscribers.
         let _ = self.events.send(event);
@@ -46,17 +46,17 @@ pub(crate) enum End {
     /// The connection was lost.
     Lost(ConnectionError),
     /// A connection to the primary pool has been established.
-    Better(Box<Connection>),
+    PrimaryRecovered(Box<Connection>),
 }
 
 /// A future that resolves to a new connection to the primary pool.
-pub(crate) type Return<'a> = Pin<Box<dyn Future<Output = Box<Connection>> + Send + 'a>>;
+pub(crate) type PrimaryConnection<'a> = Pin<Box<dyn Future<Output = Box<Connection>> + Send + 'a>>;
 
 /// A mining session on one connection.
 pub(crate) struct Session<'a> {
     shared: &'a Shared,
     connection: Connection,
-    unanswered: HashMap<u64, Instant>,
+    in_flight: HashMap<u64, Instant>,
     next_id: u64,
     accepted: u64,
 }
@@ -66,7 +66,7 @@ impl<'a> Session<'a> {
         Self {
             shared,
             connection,
-            unanswered: HashMap::new(),
+            in_flight: HashMap::new(),
             next_id: FIRST_SUBMIT_ID,
             accepted: 0,
         }
@@ -76,18 +76,18 @@ impl<'a> Session<'a> {
     pub(crate) async fn run(
         mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
-        better: Return<'_>,
+        primary: PrimaryConnection<'_>,
     ) -> (End, bool) {
-        let end = self.mine(shares, better).await.unwrap_or_else(End::Lost);
+        let end = self.mine(shares, primary).await.unwrap_or_else(End::Lost);
         self.shared.board.publish(None);
-        self.shared.counters.count_lost(self.unanswered.len() as u64);
+        self.shared.counters.count_lost(self.in_flight.len() as u64);
         (end, self.accepted > 0)
     }
 
     async fn mine(
         &mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
-        mut better: Return<'_>,
+        mut primary: PrimaryConnection<'_>,
     ) -> Result<End, ConnectionError> {
         let shared = self.shared;
         let idle_timeout = shared.config.timing.idle_timeout;
@@ -103,14 +103,14 @@ impl<'a> Session<'a> {
                     idle_deadline = TimerInstant::now() + idle_timeout;
                     self.handle(incoming?).await?;
                 }
-                Some(share) = shares.recv(), if self.unanswered.len() < UNANSWERED_MAX => {
+                Some(share) = shares.recv(), if self.in_flight.len() < IN_FLIGHT_MAX => {
                     self.submit(share).await?;
                 }
-                connection = &mut better => {
+                connection = &mut primary => {
                     // Wait briefly for outstanding responses, but do not let an error discard the
                     // new connection.
                     let _ = self.drain(shares).await;
-                    return Ok(End::Better(connection));
+                    return Ok(End::PrimaryRecovered(connection));
                 }
                 _ = sampler.tick() => shared.counters.sample(Instant::now()),
                 () = sleep_until(idle_deadline) => return Err(ConnectionError::Idle(idle_timeout)),
@@ -128,7 +128,7 @@ impl<'a> Session<'a> {
             self.submit(share).await?;
         }
         let deadline = TimerInstant::now() + self.shared.config.timing.drain_timeout;
-        while !self.unanswered.is_empty() {
+        while !self.in_flight.is_empty() {
             tokio::select! {
                 incoming = self.connection.next() => self.handle(incoming?).await?,
                 () = sleep_until(deadline) => break,
@@ -145,7 +145,7 @@ impl<'a> Session<'a> {
         let id = self.next_id;
         self.next_id += 1;
         // Insert before sending, so that the share counts as lost if sending fails.
-        self.unanswered.insert(id, Instant::now());
+        self.in_flight.insert(id, Instant::now());
         let worker = &self.shared.config.worker;
         let line = protocol::submit(id, worker, &share.job.job_id, share.nonce);
         self.connection.send(&line).await
@@ -155,38 +155,38 @@ impl<'a> Session<'a> {
         let shared = self.shared;
         match incoming {
             Incoming::Job(job) => {
-                shared.counters.note_job(job.algorithm, job.difficulty);
-                shared.tell(MinerEvent::NewJob {
+                shared.counters.record_job(job.algorithm, job.difficulty);
+                shared.emit(MinerEvent::NewJob {
                     job_id: job.job_id.clone(),
                     algorithm: job.algorithm,
                     difficulty: job.difficulty,
                 });
                 shared.board.publish(Some(job));
             }
-            Incoming::Answer { id, result } => self.handle_answer(id, result),
+            Incoming::Response { id, result } => self.handle_response(id, result),
             Incoming::Ping { id } => self.connection.send(&protocol::pong(&id)).await?,
-            Incoming::Event(event) => shared.tell(event),
+            Incoming::Event(event) => shared.emit(event),
         }
         Ok(())
     }
 
-    fn handle_answer(&mut self, id: u64, result: Result<Value, String>) {
-        let Some(sent) = self.unanswered.remove(&id) else {
-            return self
-                .shared
-                .tell(MinerEvent::Ignored { what: format!("a response to unknown request {id}") });
+    fn handle_response(&mut self, id: u64, result: Result<Value, String>) {
+        let Some(sent) = self.in_flight.remove(&id) else {
+            return self.shared.emit(MinerEvent::Ignored {
+                reason: format!("a response to unknown request {id}"),
+            });
         };
         let reason = match result {
             Ok(Value::Bool(true)) => {
                 self.accepted += 1;
                 self.shared.counters.count_accepted();
                 let latency_ms = sent.elapsed().as_millis() as u64;
-                return self.shared.tell(MinerEvent::ShareAccepted { latency_ms });
+                return self.shared.emit(MinerEvent::ShareAccepted { latency_ms });
             }
             Ok(_) => "no reason given".to_owned(),
             Err(reason) => reason,
         };
         self.shared.counters.count_rejected(&reason);
-        self.shared.tell(MinerEvent::ShareRejected { reason });
+        self.shared.emit(MinerEvent::ShareRejected { reason });
     }
 }

@@ -50,7 +50,7 @@ impl MinerStats {
 pub fn status_line(stats: &MinerStats) -> String {
     let mut line = format!(
         "{}, {} accepted, {} rejected",
-        rate_text(stats.hashrate),
+        format_hashrate(stats.hashrate),
         stats.accepted,
         stats.rejected_total()
     );
@@ -73,7 +73,7 @@ pub fn status_line(stats: &MinerStats) -> String {
     line
 }
 
-fn rate_text(hashes_per_second: f64) -> String {
+fn format_hashrate(hashes_per_second: f64) -> String {
     match hashes_per_second {
         rate if rate >= 1e6 => format!("{:.2} MH/s", rate / 1e6),
         rate if rate >= 1e3 => format!("{:.2} kH/s", rate / 1e3),
@@ -87,7 +87,7 @@ pub(crate) struct Counters {
     hashes: AtomicU64,
     lost: AtomicU64,
     /// All statistics except those that the hashing threads update.
-    book: Mutex<MinerStats>,
+    state: Mutex<MinerStats>,
     /// Recent hash counts, oldest first.
     samples: Mutex<VecDeque<(Instant, u64)>>,
 }
@@ -97,7 +97,7 @@ impl Counters {
         Self {
             hashes: AtomicU64::new(0),
             lost: AtomicU64::new(0),
-            book: Mutex::default(),
+            state: Mutex::default(),
             samples: Mutex::new(VecDeque::from([(Instant::now(), 0)])),
         }
     }
@@ -111,37 +111,37 @@ impl Counters {
     }
 
     pub(crate) fn count_accepted(&self) {
-        self.book.lock().accepted += 1;
+        self.state.lock().accepted += 1;
     }
 
     pub(crate) fn count_rejected(&self, reason: &str) {
-        let rejected = &mut self.book.lock().rejected;
+        let rejected = &mut self.state.lock().rejected;
         let is_new = !rejected.contains_key(reason);
         let reason = if is_new && rejected.len() >= REASONS_MAX { OTHER_REASONS } else { reason };
         *rejected.entry(reason.to_owned()).or_default() += 1;
     }
 
-    pub(crate) fn note_job(&self, algorithm: Algorithm, difficulty: Difficulty) {
-        let mut book = self.book.lock();
-        book.algorithm = Some(algorithm);
-        book.difficulty = Some(difficulty);
+    pub(crate) fn record_job(&self, algorithm: Algorithm, difficulty: Difficulty) {
+        let mut state = self.state.lock();
+        state.algorithm = Some(algorithm);
+        state.difficulty = Some(difficulty);
     }
 
-    pub(crate) fn note_connecting(&self, pool: &PoolAddress) {
-        self.book.lock().pool = Some(pool.clone());
+    pub(crate) fn record_connecting(&self, pool: &PoolAddress) {
+        self.state.lock().pool = Some(pool.clone());
     }
 
-    pub(crate) fn note_connected(&self, pool: &PoolAddress) {
-        let mut book = self.book.lock();
-        book.pool = Some(pool.clone());
-        book.connected = true;
+    pub(crate) fn record_connected(&self, pool: &PoolAddress) {
+        let mut state = self.state.lock();
+        state.pool = Some(pool.clone());
+        state.connected = true;
     }
 
-    pub(crate) fn note_disconnected(&self, reason: Option<&str>) {
-        let mut book = self.book.lock();
-        book.connected = false;
+    pub(crate) fn record_disconnected(&self, reason: Option<&str>) {
+        let mut state = self.state.lock();
+        state.connected = false;
         if let Some(reason) = reason {
-            book.last_error = Some(reason.to_owned());
+            state.last_error = Some(reason.to_owned());
         }
     }
 
@@ -166,7 +166,7 @@ impl Counters {
             hashes,
             hashrate,
             lost: self.lost.load(Ordering::Relaxed),
-            ..self.book.lock().clone()
+            ..self.state.lock().clone()
         }
     }
 }
@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rate_is_that_of_the_last_ten_seconds() {
+    fn hashrate_covers_last_ten_seconds() {
         let counters = Counters::new();
         let start = Instant::now();
         let at = |millis: u64| start + Duration::from_millis(millis);
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn invented_reasons_are_bounded() {
+    fn distinct_rejection_reasons_are_bounded() {
         let counters = Counters::new();
         for number in 0..1000 {
             counters.count_rejected(&format!("reason {number}"));
@@ -203,16 +203,16 @@ mod tests {
     }
 
     #[test]
-    fn the_status_line_tells_the_state() {
+    fn status_line_reflects_state() {
         let counters = Counters::new();
         let line =
             || status_line(&MinerStats { hashrate: 1234.5, ..counters.stats(Instant::now()) });
         assert_eq!(line(), "1.23 kH/s, 0 accepted, 0 rejected, no pool yet");
         let pool: PoolAddress = "pool:1".parse().unwrap();
-        counters.note_connecting(&pool);
+        counters.record_connecting(&pool);
         assert!(line().ends_with("connecting to pool:1"), "{}", line());
-        counters.note_connected(&pool);
-        counters.note_job(Algorithm::V3, Difficulty::from_u64(500).unwrap());
+        counters.record_connected(&pool);
+        counters.record_job(Algorithm::V3, Difficulty::from_u64(500).unwrap());
         counters.count_accepted();
         counters.count_rejected("stale");
         counters.count_lost(2);
@@ -220,7 +220,7 @@ mod tests {
             line(),
             "1.23 kH/s, 1 accepted, 1 rejected (stale), 2 lost, xel/v3 difficulty 500, pool:1"
         );
-        counters.note_disconnected(Some("connection refused"));
+        counters.record_disconnected(Some("connection refused"));
         assert!(line().ends_with("not connected to pool:1: connection refused"), "{}", line());
     }
 }

@@ -4,12 +4,12 @@ use std::future::pending;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool_miner::load::{Kind, Load, LoadConfig, LoadReport, Rate};
+use raftpool_miner::load::{LoadConfig, LoadReport, LoadTest, Rate, ShareKind};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::pool::{in_time, reserved_address};
+use crate::pool::{reserved_address, with_timeout};
 
 /// How long the scripted pool stalls.
 const STALL: Duration = Duration::from_secs(1);
@@ -19,7 +19,7 @@ const STALL: Duration = Duration::from_secs(1);
 ///
 /// It delays the response to the first share by `first_delay`. It accepts every share except number
 /// `closes_at`, for which it closes the connection instead.
-async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
+async fn pool(first_delay: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
     let (received, count) = watch::channel(0);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -32,7 +32,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
             while stream.read_line(&mut line).await.is_ok_and(|read| read > 0) {
                 let request: serde_json::Value = serde_json::from_str(&line).unwrap();
                 line.clear();
-                let answer = match request["method"].as_str() {
+                let response = match request["method"].as_str() {
                     Some("mining.subscribe") => {
                         let key = "ab".repeat(32);
                         format!("{{\"id\":1,\"result\":[\"s\",\"{key}\",32,\"{key}\"]}}\n")
@@ -48,7 +48,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
                         shares += 1;
                         received.send_replace(shares);
                         if shares == 1 {
-                            tokio::time::sleep(first_after).await;
+                            tokio::time::sleep(first_delay).await;
                         }
                         if Some(shares) == closes_at {
                             break;
@@ -56,7 +56,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
                         format!("{{\"id\":{},\"result\":true}}\n", request["id"])
                     }
                 };
-                stream.write_all(answer.as_bytes()).await.unwrap();
+                stream.write_all(response.as_bytes()).await.unwrap();
             }
         }
     });
@@ -75,11 +75,11 @@ async fn load(
     let stop = async {
         received.wait_for(|count| *count >= shares).await.unwrap();
     };
-    in_time(Load::start(config).unwrap().run(stop)).await
+    with_timeout(LoadTest::start(config).unwrap().run(stop)).await
 }
 
 #[tokio::test]
-async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_its_wait() {
+async fn latency_includes_time_queued_behind_stalled_pool() {
     let started = Instant::now();
     let report = load(pool(STALL, None).await, 200, |config| {
         config.rate = Rate::PerSecond(100.0);
@@ -87,8 +87,8 @@ async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_it
     })
     .await;
     // A slow machine only raises the times and counts that are compared here.
-    let took = started.elapsed();
-    assert!(took >= Duration::from_millis(1_500), "too fast: {report}");
+    let elapsed = started.elapsed();
+    assert!(elapsed >= Duration::from_millis(1_500), "too fast: {report}");
     let accepted = report.accepted();
     assert!(accepted >= 200, "{report}");
     assert_eq!(report.latency.count, accepted);
@@ -102,13 +102,13 @@ async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_it
 }
 
 #[tokio::test]
-async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() {
+async fn disconnect_leaves_shares_unanswered_and_miner_reconnects() {
     let report = load(pool(Duration::ZERO, Some(20)).await, 40, |config| {
         config.rate = Rate::Saturate;
         config.in_flight_max = 4;
     })
     .await;
-    let valid = report.shares[&Kind::Valid];
+    let valid = report.shares[&ShareKind::Valid];
     assert_eq!(valid.sent, valid.accepted + valid.unanswered, "{report}");
     // The shares sent after the unanswered one get no response either.
     assert!((1..=4).contains(&valid.unanswered), "{report}");
@@ -118,12 +118,12 @@ async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() 
 }
 
 #[tokio::test]
-async fn a_pool_that_is_not_there_is_reported_and_does_not_hang() {
+async fn unreachable_pool_is_reported_without_hanging() {
     let mut config = LoadConfig::new(vec![reserved_address()], "xet:abc".into());
     config.rate = Rate::PerSecond(100.0);
     config.connections = 5;
     config.duration = Duration::from_millis(200);
-    let report = in_time(Load::start(config).unwrap().run(pending())).await;
+    let report = with_timeout(LoadTest::start(config).unwrap().run(pending())).await;
     assert_eq!(report.connected, 0);
     let (reason, count) = report.connect_failures.first_key_value().unwrap();
     assert!(reason.contains("connect: connection refused"), "{reason}");

@@ -3,15 +3,15 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use crate::pool::{Peer, Pool, config, in_time, wait_for};
+use crate::pool::{Peer, Pool, config, wait_for, with_timeout};
 use raftpool_miner::{Miner, MinerEvent};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn shares_meet_the_target_and_come_once() {
+async fn shares_meet_the_target_and_are_unique() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.welcome(4).await;
+    let mut peer = pool.accept_and_log_in(4).await;
     let mut nonces = HashSet::new();
     for _ in 0..20 {
         let share = peer.read_share().await;
@@ -29,17 +29,17 @@ async fn shares_meet_the_target_and_come_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refused_shares_are_counted_by_the_pools_words() {
+async fn rejected_shares_are_counted_by_reason() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.welcome(1).await;
-    for answer in [
+    let mut peer = pool.accept_and_log_in(1).await;
+    for error in [
         json!({"code": 23, "message": "Low difficulty share", "data": null}),
         json!([21, "Stale", null]),
         json!({"code": 23, "message": "Low difficulty share"}),
     ] {
         let share = peer.read_share().await;
-        peer.send(json!({"id": share.id, "result": null, "error": answer})).await;
+        peer.send(json!({"id": share.id, "result": null, "error": error})).await;
     }
     wait_for("the answers", || miner.stats().rejected_total() == 3).await;
     let stats = miner.stats();
@@ -52,7 +52,7 @@ async fn refused_shares_are_counted_by_the_pools_words() {
 async fn a_new_job_replaces_the_old_one() {
     let pool = Pool::bind().await;
     let _miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.welcome(1).await;
+    let mut peer = pool.accept_and_log_in(1).await;
     peer.read_share().await;
     peer.set_difficulty(2).await;
     peer.notify("second").await;
@@ -79,10 +79,10 @@ async fn a_new_job_replaces_the_old_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pings_are_answered() {
+async fn ping_gets_pong() {
     let pool = Pool::bind().await;
     let _miner = Miner::start(config(&[&pool])).unwrap();
-    let mut peer = pool.welcome(1_000_000).await;
+    let mut peer = pool.accept_and_log_in(1_000_000).await;
     for id in [json!(1), json!("seven")] {
         peer.send(json!({"id": id, "method": "mining.ping"})).await;
         assert_eq!(peer.read().await, json!({"id": id, "method": "mining.pong"}));
@@ -90,11 +90,11 @@ async fn pings_are_answered() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nonsense_does_not_stop_mining() {
+async fn malformed_messages_do_not_stop_mining() {
     let pool = Pool::bind().await;
     let miner = Miner::start(config(&[&pool])).unwrap();
     let mut events = miner.events();
-    let mut peer = pool.welcome(8).await;
+    let mut peer = pool.accept_and_log_in(8).await;
     peer.read_share().await;
     peer.send_bytes(b"\xff\xfe\x00\x01\n\n\r\n{\"id\":\n[]\nping~{}\n").await;
     peer.send_bytes(&[&[b'x'; 100_000][..], b"\n"].concat()).await;
@@ -124,26 +124,26 @@ async fn nonsense_does_not_stop_mining() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_next_pool_takes_over_and_the_first_gets_the_miner_back() {
+async fn miner_fails_over_and_returns_to_primary() {
     let first = Pool::bind().await;
     let second = Pool::bind().await;
     let first_address = first.address();
     let miner = Miner::start(config(&[&first, &second])).unwrap();
 
-    let mut peer = first.welcome(1).await;
+    let mut peer = first.accept_and_log_in(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
     wait_for("a credited share", || miner.stats().accepted >= 1).await;
     drop((peer, first));
 
-    let mut peer = second.welcome(1).await;
+    let mut peer = second.accept_and_log_in(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
     wait_for("a share at the second pool", || miner.stats().accepted >= 2).await;
     assert_eq!(miner.stats().pool, Some(second.address()));
 
     let first = Pool::bind_to(&first_address).await;
-    let mut returned = first.welcome(1).await;
+    let mut returned = first.accept_and_log_in(1).await;
     let share = returned.read_share().await;
     returned.accept_share(&share).await;
     wait_for("a share at the first pool", || miner.stats().pool == Some(first.address())).await;
@@ -152,16 +152,16 @@ async fn the_next_pool_takes_over_and_the_first_gets_the_miner_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pool_that_refuses_the_miner_is_left() {
+async fn miner_fails_over_when_authorization_is_denied() {
     let first = Pool::bind().await;
     let second = Pool::bind().await;
     let miner = Miner::start(config(&[&first, &second])).unwrap();
     let mut peer = first.accept().await;
     peer.read_handshake().await;
-    peer.answer_subscription().await;
+    peer.respond_to_subscribe().await;
     let error = json!({"code": 24, "message": "unknown address"});
     peer.send(json!({"id": 2, "result": null, "error": error})).await;
-    let mut peer = second.welcome(1).await;
+    let mut peer = second.accept_and_log_in(1).await;
     peer.read_share().await;
     let stats = miner.stats();
     assert_eq!(stats.last_error.as_deref(), Some("not authorized: unknown address"));
@@ -169,40 +169,40 @@ async fn a_pool_that_refuses_the_miner_is_left() {
 }
 
 #[tokio::test]
-async fn a_silent_pool_is_left() {
+async fn miner_fails_over_from_unresponsive_pool() {
     let first = Pool::bind().await;
     let second = Pool::bind().await;
     let mut config = config(&[&first, &second]);
     let timeout = Duration::from_secs(60);
     config.timing.handshake_timeout = timeout;
     let miner = Miner::start(config).unwrap();
-    let mut silent = first.accept().await;
-    silent.read_handshake().await;
+    let mut unresponsive = first.accept().await;
+    unresponsive.read_handshake().await;
     tokio::time::pause();
     tokio::time::advance(timeout).await;
     tokio::time::resume();
-    let mut peer = second.welcome(1).await;
+    let mut peer = second.accept_and_log_in(1).await;
     peer.read_share().await;
     assert_eq!(miner.stats().last_error.as_deref(), Some("no job within 60s"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn shutting_down_waits_for_the_last_answers() {
+async fn shutdown_waits_for_outstanding_responses() {
     let pool = Pool::bind().await;
     let mut config = config(&[&pool]);
     config.timing.drain_timeout = Duration::from_secs(20);
     let miner = Miner::start(config).unwrap();
-    let mut peer = pool.welcome(1).await;
+    let mut peer = pool.accept_and_log_in(1).await;
     let share = peer.read_share().await;
     let shutdown = tokio::spawn(miner.shutdown());
     peer.accept_share(&share).await;
-    answer_until_the_end(&mut peer).await;
-    let stats = in_time(shutdown).await.unwrap();
+    accept_until_closed(&mut peer).await;
+    let stats = with_timeout(shutdown).await.unwrap();
     assert!(stats.accepted >= 1 && !stats.connected, "{stats:?}");
     assert_eq!(stats.lost, 0, "every share that was sent has its answer");
 }
 
-async fn answer_until_the_end(peer: &mut Peer) {
+async fn accept_until_closed(peer: &mut Peer) {
     while let Some(message) = peer.try_read().await {
         peer.send(json!({"id": message["id"], "result": true})).await;
     }
@@ -215,7 +215,7 @@ async fn shutting_down_without_a_pool_is_quick() {
     drop(pool);
     let miner = Miner::start(config).unwrap();
     wait_for("a failure", || miner.stats().last_error.is_some()).await;
-    let stats = in_time(miner.shutdown()).await;
+    let stats = with_timeout(miner.shutdown()).await;
     assert_eq!(stats.hashes, 0);
     assert!(!stats.connected);
 }

@@ -51,16 +51,16 @@ impl Pool {
     }
 
     pub async fn accept(&self) -> Peer {
-        let (stream, _) = in_time(self.listener.accept()).await.unwrap();
+        let (stream, _) = with_timeout(self.listener.accept()).await.unwrap();
         let (reader, writer) = stream.into_split();
         Peer { lines: BufReader::new(reader).lines(), writer, hasher: Hasher::new() }
     }
 
     /// Accepts a miner, completes the handshake and sends the job "first".
-    pub async fn welcome(&self, difficulty: u64) -> Peer {
+    pub async fn accept_and_log_in(&self, difficulty: u64) -> Peer {
         let mut peer = self.accept().await;
         peer.read_handshake().await;
-        peer.answer_subscription().await;
+        peer.respond_to_subscribe().await;
         peer.send(json!({"id": 2, "result": true})).await;
         peer.set_difficulty(difficulty).await;
         peer.notify("first").await;
@@ -89,15 +89,15 @@ pub fn config(pools: &[&Pool]) -> MinerConfig {
 }
 
 /// Awaits `future`, and panics if it takes longer than `DEADLINE`.
-pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
+pub async fn with_timeout<T>(future: impl Future<Output = T>) -> T {
     timeout(DEADLINE, future).await.expect("it ends in time")
 }
 
 /// Polls until `condition` is true.
-pub async fn wait_for(what: &str, is_so: impl Fn() -> bool) {
+pub async fn wait_for(description: &str, condition: impl Fn() -> bool) {
     let deadline = Instant::now() + DEADLINE;
-    while !is_so() {
-        assert!(Instant::now() < deadline, "waited in vain for {what}");
+    while !condition() {
+        assert!(Instant::now() < deadline, "waited in vain for {description}");
         sleep(Duration::from_millis(2)).await;
     }
 }
@@ -134,7 +134,7 @@ impl Peer {
 
     /// Returns `None` if the miner has disconnected.
     pub async fn try_read(&mut self) -> Option<Value> {
-        let line = in_time(self.lines.next_line()).await;
+        let line = with_timeout(self.lines.next_line()).await;
         Some(serde_json::from_str(&line.ok()??).expect("every line is JSON"))
     }
 
@@ -152,7 +152,7 @@ impl Peer {
         assert_eq!(authorize["params"], json!(["xet:miner", "rig", "x"]));
     }
 
-    pub async fn answer_subscription(&mut self) {
+    pub async fn respond_to_subscribe(&mut self) {
         let result = json!(["", hex::encode(EXTRA_NONCE), 32, hex::encode(POOL_KEY)]);
         self.send(json!({"id": 1, "result": result})).await;
     }

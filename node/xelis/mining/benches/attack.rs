@@ -18,20 +18,20 @@ mod harness;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use harness::attack::{Attack, Attackers, Honest};
-use harness::tls::{Files, listener, over_tls};
+use harness::attack::{Attack, Attackers, HonestMiner};
+use harness::tls::{CertificateFiles, listener, over_tls};
 use harness::{Pool, template};
 use raftpool_stratum::{Encryption, StratumConfig};
 use raftpool_xelis_mining::GETWORK;
 
 /// Number of honest miners. Half of them use TLS.
-const HONEST: u8 = 8;
-const PACE: Duration = Duration::from_millis(200);
+const HONEST_MINERS: u8 = 8;
+const SHARE_INTERVAL: Duration = Duration::from_millis(200);
 /// Interval between new workers.
-const NEW_PACE: Duration = Duration::from_millis(500);
+const NEW_WORKER_INTERVAL: Duration = Duration::from_millis(500);
 /// Interval between heights on a fast chain. `FLOOD_INTERVAL` applies in a template flood.
-const HEIGHT: Duration = Duration::from_millis(1_000);
-const FLOOD: Duration = Duration::from_millis(20);
+const BLOCK_INTERVAL: Duration = Duration::from_millis(1_000);
+const FLOOD_INTERVAL: Duration = Duration::from_millis(20);
 /// Pass criteria.
 const KEPT_PERCENT_MIN: f64 = 90.0;
 const P99_MS_MAX: f64 = 1_000.0;
@@ -61,10 +61,10 @@ async fn main() -> ExitCode {
     let seconds = std::env::var("RAFTPOOL_BENCH_SECONDS");
     let seconds = seconds.map_or(10, |text| text.parse().expect("a number of seconds"));
     let during = Duration::from_secs(seconds);
-    let (rate, pace) = (1.0 / PACE.as_secs_f64(), PACE.as_millis());
+    let (rate, pace) = (1.0 / SHARE_INTERVAL.as_secs_f64(), SHARE_INTERVAL.as_millis());
     println!(
-        "{HONEST} honest miners, half of them over TLS, a share every {pace} ms each ({:.0} per second)",
-        f64::from(HONEST) * rate
+        "{HONEST_MINERS} honest miners, half of them over TLS, a share every {pace} ms each ({:.0} per second)",
+        f64::from(HONEST_MINERS) * rate
     );
     let mut is_good = true;
     for case in CASES {
@@ -78,26 +78,26 @@ async fn main() -> ExitCode {
 
 /// Measures one attack and returns whether it passes.
 async fn measure((attack, addresses, connections): Case, time: Duration) -> bool {
-    let files = Files::new();
-    let mut config = as_a_node(over_tls(Encryption::Both, &files));
+    let files = CertificateFiles::new();
+    let mut config = with_node_defaults(over_tls(Encryption::Both, &files));
     let getwork = listener(GETWORK, Encryption::Plain);
     config.listeners.push(getwork);
     let pool = Pool::with(config).await;
     let mut honest = Vec::new();
-    for number in 0..HONEST {
+    for number in 0..HONEST_MINERS {
         let trusted = (number % 2 == 1).then_some(&files.trusted);
         let name = format!("honest-{number}");
-        let miner = Honest::come(pool.address(), number, &name, trusted).await;
+        let miner = HonestMiner::connect_as(pool.address(), number, &name, trusted).await;
         honest.push(miner.expect("a miner is let in while there is no attack"));
     }
     let (honest, before) = work(honest, time / 2).await;
-    let door = usize::from(attack == Some(Attack::GetworkShares));
-    let server = pool.server.local_addresses()[door];
+    let listener_index = usize::from(attack == Some(Attack::GetworkShares));
+    let server = pool.server.local_addresses()[listener_index];
     let attackers = attack.map(|attack| Attackers::start(server, attack, addresses, connections));
-    let pace = if attack.is_some() { HEIGHT } else { FLOOD };
+    let pace = if attack.is_some() { BLOCK_INTERVAL } else { FLOOD_INTERVAL };
     let (new, (_, during)) = tokio::select! {
-        both = async { tokio::join!(newcomers(&pool, &files, time), work(honest, time)) } => both,
-        () = heights(&pool, pace) => unreachable!("the chain goes on"),
+        both = async { tokio::join!(connect_new_workers(&pool, &files, time), work(honest, time)) } => both,
+        () = advance_chain(&pool, pace) => unreachable!("the chain goes on"),
     };
     let kept = 100.0 * during.rate / before.rate;
     let is_good = kept >= KEPT_PERCENT_MIN && during.p99_ms <= P99_MS_MAX;
@@ -110,7 +110,7 @@ async fn measure((attack, addresses, connections): Case, time: Duration) -> bool
         during.p99_ms,
         before.p99_ms,
         if is_good { "good" } else { "BAD" },
-        during.refused,
+        during.rejected,
         new,
         attackers.as_ref().map_or(0, Attackers::attempts),
         pool.metric("bans_total", Some("worker")).abs(),
@@ -122,7 +122,7 @@ async fn measure((attack, addresses, connections): Case, time: Duration) -> bool
 }
 
 /// Publishes new heights until cancelled.
-async fn heights(pool: &Pool, pace: Duration) {
+async fn advance_chain(pool: &Pool, pace: Duration) {
     let mut ticks = tokio::time::interval(pace);
     for height in 101.. {
         ticks.tick().await;
@@ -132,26 +132,27 @@ async fn heights(pool: &Pool, pace: Duration) {
 
 /// Connects new workers one at a time, every other one over TLS, and returns a summary of the
 /// results.
-async fn newcomers(pool: &Pool, files: &Files, time: Duration) -> String {
-    let (started, mut ticks) = (Instant::now(), tokio::time::interval(NEW_PACE));
-    let (mut came, mut took) = (0_u8, Vec::new());
+async fn connect_new_workers(pool: &Pool, files: &CertificateFiles, time: Duration) -> String {
+    let (started, mut ticks) = (Instant::now(), tokio::time::interval(NEW_WORKER_INTERVAL));
+    let (mut attempts, mut latencies) = (0_u8, Vec::new());
     while started.elapsed() < time {
         ticks.tick().await;
-        let (asked, name) = (Instant::now(), format!("new-{came}"));
-        let trusted = (came % 2 == 1).then_some(&files.trusted);
-        came = came.wrapping_add(1);
-        let coming = Honest::come(pool.address(), 100 + came % 100, &name, trusted);
+        let (connect_started, name) = (Instant::now(), format!("new-{attempts}"));
+        let trusted = (attempts % 2 == 1).then_some(&files.trusted);
+        attempts = attempts.wrapping_add(1);
+        let connecting =
+            HonestMiner::connect_as(pool.address(), 100 + attempts % 100, &name, trusted);
         // A worker that gets no response would retry later, and counts as not admitted.
-        if let Ok(Some(_)) = tokio::time::timeout(Duration::from_secs(5), coming).await {
-            took.push(1e3 * asked.elapsed().as_secs_f64());
+        if let Ok(Some(_)) = tokio::time::timeout(Duration::from_secs(5), connecting).await {
+            latencies.push(1e3 * connect_started.elapsed().as_secs_f64());
         }
     }
-    took.sort_by(f64::total_cmp);
-    let longest = took.last().copied().unwrap_or(f64::NAN);
-    format!("{} of {came} let in, in {longest:.0} ms at most", took.len())
+    latencies.sort_by(f64::total_cmp);
+    let longest = latencies.last().copied().unwrap_or(f64::NAN);
+    format!("{} of {attempts} let in, in {longest:.0} ms at most", latencies.len())
 }
 
-fn as_a_node(config: StratumConfig) -> StratumConfig {
+fn with_node_defaults(config: StratumConfig) -> StratumConfig {
     StratumConfig {
         verifier_threads: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
         connections_max: 20_000,
@@ -161,43 +162,43 @@ fn as_a_node(config: StratumConfig) -> StratumConfig {
     }
 }
 
-struct Figures {
+struct Measurement {
     /// Accepted shares per second.
     rate: f64,
     p99_ms: f64,
-    refused: usize,
+    rejected: usize,
 }
 
 /// Lets the miners submit shares at a fixed interval for `time`.
-async fn work(honest: Vec<Honest>, time: Duration) -> (Vec<Honest>, Figures) {
+async fn work(honest: Vec<HonestMiner>, time: Duration) -> (Vec<HonestMiner>, Measurement) {
     let started = Instant::now();
     let miners = honest.into_iter().map(|mut miner| {
         tokio::spawn(async move {
-            let mut pace = tokio::time::interval(PACE);
-            let (mut took, mut refused) = (Vec::new(), 0);
+            let mut pace = tokio::time::interval(SHARE_INTERVAL);
+            let (mut latencies, mut rejected) = (Vec::new(), 0);
             while started.elapsed() < time {
                 pace.tick().await;
                 match miner.share().await {
-                    Ok(latency) => took.push(1e3 * latency.as_secs_f64()),
-                    Err(_) => refused += 1,
+                    Ok(latency) => latencies.push(1e3 * latency.as_secs_f64()),
+                    Err(_) => rejected += 1,
                 }
             }
-            (miner, took, refused)
+            (miner, latencies, rejected)
         })
     });
     let miners: Vec<_> = miners.collect();
-    let (mut honest, mut took, mut refused) = (Vec::new(), Vec::new(), 0);
+    let (mut honest, mut latencies, mut rejected) = (Vec::new(), Vec::new(), 0);
     for miner in miners {
-        let (miner, its, its_refused) = miner.await.unwrap();
+        let (miner, miner_latencies, miner_rejected) = miner.await.unwrap();
         honest.push(miner);
-        took.extend(its);
-        refused += its_refused;
+        latencies.extend(miner_latencies);
+        rejected += miner_rejected;
     }
-    took.sort_by(f64::total_cmp);
-    let figures = Figures {
-        rate: took.len() as f64 / started.elapsed().as_secs_f64(),
-        p99_ms: took.get(took.len() * 99 / 100).copied().unwrap_or(f64::NAN),
-        refused,
+    latencies.sort_by(f64::total_cmp);
+    let measurement = Measurement {
+        rate: latencies.len() as f64 / started.elapsed().as_secs_f64(),
+        p99_ms: latencies.get(latencies.len() * 99 / 100).copied().unwrap_or(f64::NAN),
+        rejected,
     };
-    (honest, figures)
+    (honest, measurement)
 }

@@ -37,7 +37,7 @@ impl Addresses for XelisAddresses {
         }
     }
 
-    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+    fn check_signature_format(&self, signature: &str) -> Result<(), String> {
         parse_signature(signature).map(drop)
     }
 
@@ -84,12 +84,12 @@ mod tests {
                     qqyvyjljx";
         let key = *parse_payee(ADDRESS, Network::Devnet).unwrap().public_key();
         let integrated = Address::with_data(key, vec![0, 2, 7], Network::Devnet).unwrap();
-        for (address, word) in
+        for (address, expected) in
             [(wide, "128-bit"), (ADDRESS, "own wallet"), (integrated.as_str(), "own wallet")]
         {
             assert_eq!(addresses.canonical(address).as_deref(), Ok(address));
             let error = addresses.check_payee(address, ADDRESS).unwrap_err();
-            assert!(error.contains(word), "{error}");
+            assert!(error.contains(expected), "{error}");
         }
         let other = *parse_payee(wide, Network::Devnet).unwrap().public_key();
         let other = Address::from_key(other, Network::Devnet).unwrap();

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockAnswer};
+use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockResponse};
 use raftpool_coin::CountSubmission;
 use tokio::time::Instant;
 
@@ -22,10 +22,10 @@ const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// Bounds the retries if no daemon can report whether the chain would still accept the block. A
 /// block normally falls below the stable height within minutes, unless the chain has stalled
 /// because its only daemon is down.
-const SUBMITTING_MAX: Duration = Duration::from_secs(15 * 60);
+const SUBMIT_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 /// Metric label of a permanent rejection.
-const REFUSED: &str = "refused";
+const REJECTED: &str = "refused";
 
 /// A found block.
 pub(crate) struct Block {
@@ -50,21 +50,21 @@ impl BlockSubmitter {
     /// Submits a block until the network accepts it or no longer can.
     pub(crate) async fn submit(&self, block: Block) {
         let Block { hash, header } = block;
-        let begun = Instant::now();
+        let started = Instant::now();
         let mut backoff = BACKOFF_FIRST;
         let mut reason = String::new();
         for attempt in 1_u32.. {
-            let answer = self.daemons.submit_block(&header).await;
-            let result = result_of(&answer);
+            let response = self.daemons.submit_block(&header).await;
+            let result = metric_label(&response);
             (self.count)(result);
-            let has_spoken = answer.is_ok();
-            match answer {
-                Ok(SubmitBlockAnswer::Accepted | SubmitBlockAnswer::AlreadyInChain) => {
+            let has_responded = response.is_ok();
+            match response {
+                Ok(SubmitBlockResponse::Accepted | SubmitBlockResponse::AlreadyInChain) => {
                     tracing::info!(target: LOG_TARGET, block = %hash, attempt, result, "block accepted by the network");
                     return;
                 }
-                Ok(SubmitBlockAnswer::Refused { kind, message }) => {
-                    if result == REFUSED {
+                Ok(SubmitBlockResponse::Rejected { kind, message }) => {
+                    if result == REJECTED {
                         tracing::warn!(target: LOG_TARGET, block = %hash, attempt, kind, message, "block rejected by \
                             the daemons");
                         return;
@@ -83,8 +83,8 @@ impl BlockSubmitter {
                     }
                 }
             }
-            let is_too_late = has_spoken && self.is_out_of_reach(&header).await;
-            if is_too_late || begun.elapsed() > SUBMITTING_MAX {
+            let is_too_late = has_responded && self.is_below_stable_height(&header).await;
+            if is_too_late || started.elapsed() > SUBMIT_TIMEOUT {
                 break;
             }
             tokio::time::sleep(backoff).await;
@@ -96,19 +96,19 @@ impl BlockSubmitter {
 
     /// Returns whether the stable height has passed the block, after which the chain no longer
     /// accepts it. Returns `false` if no daemon responds.
-    async fn is_out_of_reach(&self, header: &BlockHeader) -> bool {
+    async fn is_below_stable_height(&self, header: &BlockHeader) -> bool {
         let info = self.daemons.info().await;
         info.is_ok_and(|info| info.stable_height > header.height)
     }
 }
 
 /// Returns the metric label for a submission's result.
-fn result_of(answer: &Result<SubmitBlockAnswer, ChainError>) -> &'static str {
-    match answer {
-        Ok(SubmitBlockAnswer::Accepted) => "accepted",
-        Ok(SubmitBlockAnswer::AlreadyInChain) => "already_in_chain",
-        Ok(refused) if refused.may_be_taken_later() => "refused_for_now",
-        Ok(_) => REFUSED,
+fn metric_label(response: &Result<SubmitBlockResponse, ChainError>) -> &'static str {
+    match response {
+        Ok(SubmitBlockResponse::Accepted) => "accepted",
+        Ok(SubmitBlockResponse::AlreadyInChain) => "already_in_chain",
+        Ok(rejection) if rejection.is_retryable() => "refused_for_now",
+        Ok(_) => REJECTED,
         Err(_) => "failed",
     }
 }

@@ -8,7 +8,7 @@ use raftpool_chain::{Address, MiningDaemon, Network, Template};
 use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_stratum::{
-    Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumError, StratumParts, StratumServer,
+    Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumDeps, StratumError, StratumServer,
 };
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -17,7 +17,7 @@ use crate::address::{XelisAddresses, parse_payee};
 use crate::block::{Block, BlockSubmitter};
 use crate::extra_nonce::ExtraNonces;
 use crate::jobs::{Job, JobBoard};
-use crate::templates::{self, Pace};
+use crate::templates::{self, JobIntervals};
 use crate::work::{self, Hasher, Work};
 use crate::{listeners, parents};
 
@@ -28,7 +28,7 @@ const NO_DAEMON: &str =
 pub(crate) type Context = raftpool_stratum::Context<Xelis>;
 
 /// The XELIS-specific dependencies of a mining server.
-pub struct XelisParts {
+pub struct XelisDeps {
     /// Receives found blocks. Its `submit_block` sends to every daemon.
     pub daemons: Arc<dyn MiningDaemon>,
     /// The newest template, or `None` until the first one arrives.
@@ -48,11 +48,11 @@ pub struct XelisParts {
 /// Fails like [`StratumServer::start`], or if the node's ID does not fit into an extra nonce.
 pub async fn start(
     config: StratumConfig,
-    parts: StratumParts,
-    xelis: XelisParts,
+    deps: StratumDeps,
+    xelis: XelisDeps,
 ) -> Result<StratumServer, StratumError> {
-    let coin = Xelis::new(&config, parts.identity, xelis)?;
-    StratumServer::start(config, parts, Arc::new(coin)).await
+    let coin = Xelis::new(&config, deps.identity, xelis)?;
+    StratumServer::start(config, deps, Arc::new(coin)).await
 }
 
 pub(crate) struct Xelis {
@@ -61,27 +61,23 @@ pub(crate) struct Xelis {
     daemons: Arc<dyn MiningDaemon>,
     templates: watch::Receiver<Option<Arc<Template>>>,
     network: Network,
-    pace: Pace,
+    pace: JobIntervals,
 }
 
 impl Xelis {
     fn new(
         config: &StratumConfig,
         identity: NodeIdentity,
-        parts: XelisParts,
+        deps: XelisDeps,
     ) -> Result<Self, StratumError> {
-        let miner_key = *parts.pool_address.public_key();
+        let miner_key = *deps.pool_address.public_key();
         Ok(Self {
             jobs: Arc::new(JobBoard::new(identity.tag(), miner_key)),
-            extra_nonces: ExtraNonces::new(
-                parts.extra_nonce_key,
-                identity.node_id,
-                identity.epoch,
-            )?,
-            daemons: parts.daemons,
-            templates: parts.templates,
-            network: parts.network,
-            pace: Pace {
+            extra_nonces: ExtraNonces::new(deps.extra_nonce_key, identity.node_id, identity.epoch)?,
+            daemons: deps.daemons,
+            templates: deps.templates,
+            network: deps.network,
+            pace: JobIntervals {
                 refresh: Duration::from_millis(config.job_refresh_ms),
                 same_tips: Duration::from_millis(config.same_tips_interval_ms),
             },
@@ -121,8 +117,8 @@ impl Mining for Xelis {
         self.jobs.heights_late(job)
     }
 
-    fn withdrawal(&self, _: &Job) -> Option<&'static str> {
-        self.jobs.is_forsaken().then_some(NO_DAEMON)
+    fn withdrawal_reason(&self, _: &Job) -> Option<&'static str> {
+        self.jobs.is_feed_stalled().then_some(NO_DAEMON)
     }
 
     fn fingerprint(work: &Work) -> u128 {
@@ -171,9 +167,9 @@ impl Coin for Xelis {
     fn run(&self, stop: CancellationToken) -> BoxFuture<'static, ()> {
         let (jobs, templates) = (self.jobs.clone(), self.templates.clone());
         let publish = templates::follow(jobs.clone(), templates, self.pace, stop.clone());
-        let ask = parents::follow(jobs, self.daemons.clone(), stop);
+        let query_parents = parents::follow(jobs, self.daemons.clone(), stop);
         Box::pin(async {
-            tokio::join!(publish, ask);
+            tokio::join!(publish, query_parents);
         })
     }
 
@@ -185,26 +181,26 @@ impl Coin for Xelis {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::jobs::SILENCE_MAX;
+    use crate::jobs::TEMPLATE_TIMEOUT;
     use crate::testing;
 
     fn xelis() -> Xelis {
         let identity = NodeIdentity { node_id: 1, epoch: 1 };
-        Xelis::new(&StratumConfig::new(Vec::new()), identity, testing::parts()).unwrap()
+        Xelis::new(&StratumConfig::new(Vec::new()), identity, testing::deps()).unwrap()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn work_on_a_job_that_no_daemon_renews_is_not_paid_for_ever() {
+    async fn job_is_withdrawn_when_templates_stop_arriving() {
         let xelis = xelis();
         let job = testing::job(&xelis.jobs);
-        xelis.jobs.note_template();
-        assert_eq!(xelis.withdrawal(&job), None);
-        tokio::time::advance(SILENCE_MAX + Duration::from_secs(1)).await;
-        assert_eq!(xelis.withdrawal(&job), Some(NO_DAEMON));
+        xelis.jobs.record_template();
+        assert_eq!(xelis.withdrawal_reason(&job), None);
+        tokio::time::advance(TEMPLATE_TIMEOUT + Duration::from_secs(1)).await;
+        assert_eq!(xelis.withdrawal_reason(&job), Some(NO_DAEMON));
     }
 
     #[tokio::test]
-    async fn a_work_is_hashed_with_the_algorithm_of_its_job() {
+    async fn work_is_hashed_with_the_algorithm_of_its_job() {
         let xelis = xelis();
         let work = Work::from_hex(&"00".repeat(112)).unwrap();
         let hash = Xelis::hash(&mut xelis.new_hasher(), &testing::job(&xelis.jobs), &work);

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn differ_by_node_epoch_and_connection_also_in_the_first_eight_bytes() {
+    fn extra_nonces_and_their_first_eight_bytes_are_unique() {
         let mut whole = HashSet::new();
         let mut heads = HashSet::new();
         for (node, epoch) in [(1, 1), (1, 2), (2, 1)] {
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_id_that_does_not_fit_is_refused() {
+    fn oversized_node_id_is_rejected() {
         assert!(ExtraNonces::new([0; 32], 1 << 32, 1).is_err());
     }
 }

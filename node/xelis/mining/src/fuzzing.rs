@@ -10,7 +10,7 @@ use axum::extract::ws::Message;
 use bytes::BytesMut;
 use raftpool_stratum::fuzzing::{DetachedClient, DetachedLines};
 use raftpool_stratum::login::{self, worker_name};
-use raftpool_stratum::{LineSession, Next, Protocol, Refusal, StratumServer};
+use raftpool_stratum::{LineSession, Next, Protocol, RequestRejection, StratumServer};
 
 use crate::coin::{Context, Xelis};
 use crate::getwork::{self, login_of_request};
@@ -24,7 +24,7 @@ pub fn request(data: &[u8]) -> String {
     let line = String::from_utf8_lossy(data);
     let request = match messages::parse(&line) {
         Ok(request) => request,
-        Err(problem) => return problem.to_owned(),
+        Err(error) => return error.to_owned(),
     };
     let Ok(sent) = serde_json::from_str::<serde_json::Value>(&line) else {
         // Ignored fields may hold out-of-range numbers, deep nesting or lone surrogates.
@@ -32,14 +32,14 @@ pub fn request(data: &[u8]) -> String {
     };
     let mut out = BytesMut::new();
     messages::write_result(&mut out, &request.id, &true, false);
-    messages::write_refusal(&mut out, &request.id, &Refusal::other(&*line));
+    messages::write_error(&mut out, &request.id, &RequestRejection::other(&*line));
     messages::write_pong(&mut out, &request.id);
     let out = String::from_utf8(out.to_vec()).expect("answers are text");
     assert_eq!(out.lines().count(), 3, "one line each");
     for line in out.lines() {
-        let answer: serde_json::Value = serde_json::from_str(line).expect("answers are JSON");
+        let response: serde_json::Value = serde_json::from_str(line).expect("answers are JSON");
         let id = if sent["id"].is_null() { &sent["rpc_id"] } else { &sent["id"] };
-        assert_eq!(&answer["id"], id, "the id is the request's");
+        assert_eq!(&response["id"], id, "the id is the request's");
     }
     match request.call {
         Call::Submit(Ok(submission)) => {
@@ -48,7 +48,7 @@ pub fn request(data: &[u8]) -> String {
             assert_eq!(u64::from_str_radix(digits, 16), Ok(submission.nonce));
             "submit".to_owned()
         }
-        Call::Submit(Err(problem)) => problem.to_owned(),
+        Call::Submit(Err(error)) => error.to_owned(),
         Call::Subscribe { agent, algorithms } => {
             assert!(agent.len() <= 64 && algorithms.iter().flatten().count() <= 16);
             format!("subscribe {}", algorithms.map_or(0, |names| 1 + names.len()))
@@ -67,12 +67,12 @@ pub fn request(data: &[u8]) -> String {
 fn login(user: &str, worker: Option<&str>, password: Option<&str>) -> String {
     let login = match login::parse(user, worker, password) {
         Ok(login) => login,
-        Err((_, problem)) => return problem.split('`').next().unwrap_or_default().to_owned(),
+        Err((_, error)) => return error.split('`').next().unwrap_or_default().to_owned(),
     };
     let (_, user) = login::split_scheme(user);
     assert!(user.starts_with(&login.address) && !login.address.is_empty());
-    let is_shown = |c: char| c.is_ascii_alphanumeric() || "-_.:@".contains(c);
-    assert!((1..=32).contains(&login.worker.len()) && login.worker.chars().all(is_shown));
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.:@".contains(c);
+    assert!((1..=32).contains(&login.worker.len()) && login.worker.chars().all(is_allowed));
     assert_eq!(worker_name(&login.worker), login.worker, "it can be said as it is shown");
     assert!(login.remarks.iter().all(|remark| remark.len() < 200));
     assert!(login.fixed_difficulty != Some(0) && login.starting_difficulty != Some(0));
@@ -93,11 +93,11 @@ pub fn getwork_message(data: &[u8]) -> String {
         return "no submission".to_owned();
     };
     match Work::from_hex(&work) {
-        Ok(read) => {
-            assert_eq!(read.to_hex(), work.to_ascii_lowercase());
+        Ok(parsed) => {
+            assert_eq!(parsed.to_hex(), work.to_ascii_lowercase());
             "work".to_owned()
         }
-        Err(problem) => problem.to_owned(),
+        Err(error) => error.to_owned(),
     }
 }
 
@@ -129,22 +129,22 @@ pub fn xatum_message(data: &[u8]) -> String {
                     let mut out = BytesMut::new();
                     xatum::write_job(&mut out, "xel/2", work, 1);
                     let out = String::from_utf8(out.to_vec()).expect("jobs are text");
-                    let again = out.replace("job~", "submit~").replace("\"blob\":", "\"data\":");
-                    let Ok(xatum::Message::Submit(again)) = xatum::parse(&again) else {
-                        panic!("{again}");
+                    let echoed = out.replace("job~", "submit~").replace("\"blob\":", "\"data\":");
+                    let Ok(xatum::Message::Submit(echoed)) = xatum::parse(&echoed) else {
+                        panic!("{echoed}");
                     };
-                    assert_eq!(again.work(), Ok(work), "a work survives the way back");
+                    assert_eq!(echoed.work(), Ok(work), "a work survives the way back");
                     format!("work {claimed}")
                 }
-                Err(problem) => format!("{problem} {claimed}"),
+                Err(error) => format!("{error} {claimed}"),
             }
         }
-        Ok(xatum::Message::Shake(shake)) => {
+        Ok(xatum::Message::Handshake(shake)) => {
             login(&shake.addr, shake.worker.as_deref(), shake.password.as_deref())
         }
         Ok(xatum::Message::Ping) => "ping".to_owned(),
         Ok(xatum::Message::Ignored) => "ignored".to_owned(),
-        Err(problem) => problem.to_owned(),
+        Err(error) => error.to_owned(),
     }
 }
 
@@ -161,11 +161,11 @@ pub fn has_job(server: &StratumServer) -> bool {
 pub struct Session {
     context: Arc<Context>,
     detached: DetachedClient,
-    words: Words,
-    is_welcome: bool,
+    transport: Transport,
+    has_job: bool,
 }
 
-enum Words {
+enum Transport {
     Lines(Box<DetachedLines<Xelis>>),
     Getwork(getwork::Session),
 }
@@ -181,23 +181,23 @@ pub struct Reply {
 
 impl Session {
     /// Creates a newly connected session. A getwork session is immediately authorized as `address`.
-    pub fn open(server: &StratumServer, speaks: Protocol, address: &str) -> Self {
+    pub fn open(server: &StratumServer, protocol: Protocol, address: &str) -> Self {
         let context = context_of(server);
         let detached = DetachedClient::new(&context);
         let client = &detached.client;
         let lines = |session: Box<dyn LineSession<Xelis>>| {
-            Words::Lines(Box::new(DetachedLines::new(client.clone(), session)))
+            Transport::Lines(Box::new(DetachedLines::new(client.clone(), session)))
         };
-        let words = match speaks {
+        let transport = match protocol {
             GETWORK => {
-                let grant = context.authorize(address, None, None, client.visitor());
-                grant.expect("a good address").take_effect(client, GETWORK);
-                Words::Getwork(getwork::Session::new(client.clone()))
+                let grant = context.authorize(address, None, None, client.info());
+                grant.expect("a good address").apply(client, GETWORK);
+                Transport::Getwork(getwork::Session::new(client.clone()))
             }
             XATUM => lines(Box::new(xatum::Session::new(client.clone()))),
             _ => lines(Box::new(stratum::Session::new(client.clone(), &context))),
         };
-        Self { context, detached, words, is_welcome: false }
+        Self { context, detached, transport, has_job: false }
     }
 
     /// Returns the extra nonce that a stratum miner receives when it subscribes.
@@ -206,25 +206,27 @@ impl Session {
     }
 
     /// Handles one line or message and returns all resulting output, including share responses.
-    pub async fn take(&mut self, line: &str) -> Reply {
+    pub async fn handle_line(&mut self, line: &str) -> Reply {
         let mut reply = Reply::default();
         let mut messages = Vec::new();
-        let next = match &mut self.words {
-            Words::Lines(lines) => lines.line(line, &self.context),
-            Words::Getwork(session) => session.text(line, &self.context, &mut messages),
+        let next = match &mut self.transport {
+            Transport::Lines(lines) => lines.line(line, &self.context),
+            Transport::Getwork(session) => session.text(line, &self.context, &mut messages),
         };
         if let Next::Close(reason) = next {
             reply.closed = Some(reason);
         }
-        self.welcome(&mut messages);
-        while let Some(answer) = self.detached.next_answer().await {
-            match &mut self.words {
-                Words::Lines(lines) => lines.answer(answer),
-                Words::Getwork(session) => session.answer(answer.result, &mut messages),
+        self.send_job_if_needed(&mut messages);
+        while let Some(response) = self.detached.next_response().await {
+            match &mut self.transport {
+                Transport::Lines(lines) => lines.response(response),
+                Transport::Getwork(session) => {
+                    session.write_response(response.result, &mut messages)
+                }
             }
         }
-        self.welcome(&mut messages);
-        if let Words::Lines(lines) = &mut self.words {
+        self.send_job_if_needed(&mut messages);
+        if let Transport::Lines(lines) = &mut self.transport {
             reply.text = lines.take_output();
         }
         for message in messages {
@@ -238,19 +240,19 @@ impl Session {
     }
 
     /// Sends the newest job if the session is waiting for one.
-    fn welcome(&mut self, messages: &mut Vec<Message>) {
+    fn send_job_if_needed(&mut self, messages: &mut Vec<Message>) {
         let Some(job) = self.context.coin().jobs.newest() else {
             return;
         };
-        match &mut self.words {
-            Words::Lines(lines) if lines.is_ready() && !self.is_welcome => {
+        match &mut self.transport {
+            Transport::Lines(lines) if lines.is_ready() && !self.has_job => {
                 lines.job(&job, &self.context);
             }
-            Words::Getwork(session) if session.needs_job() || !self.is_welcome => {
+            Transport::Getwork(session) if session.needs_job() || !self.has_job => {
                 session.job(&job, &self.context, messages);
             }
-            Words::Lines(_) | Words::Getwork(_) => return,
+            Transport::Lines(_) | Transport::Getwork(_) => return,
         }
-        self.is_welcome = true;
+        self.has_job = true;
     }
 }

@@ -22,5 +22,5 @@ mod socket;
 pub(crate) use http::HttpPort;
 pub(crate) use messages::read;
 pub(crate) use routes::login_of_request;
-pub use routes::{GetworkDoor, getwork_router};
+pub use routes::{GetworkAcceptor, getwork_router};
 pub(crate) use session::Session;

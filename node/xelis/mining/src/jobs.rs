@@ -30,7 +30,7 @@ const LOG_TARGET: &str = "raftpool_stratum::xelis::jobs";
 /// Time without a template after which all jobs count as expired. By then the network has advanced
 /// by more than the stability depth, so a block on the newest job would be worthless, while
 /// pay-per-share miners would still be paid.
-pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(300);
+pub(crate) const TEMPLATE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Maximum number of jobs kept, in case templates change far more often than the height.
 const JOBS_MAX: usize = 1_024;
@@ -164,19 +164,19 @@ impl raftpool_coin::Job for Job {
 
 /// The jobs that can still yield a block.
 #[derive(Default)]
-pub(crate) struct Known {
+pub(crate) struct RecentJobs {
     /// Oldest first, with consecutive numbers.
     pub(crate) jobs: VecDeque<Arc<Job>>,
     /// The greatest height of any dropped job.
     dropped_height: u64,
     /// When a daemon last supplied a template, even an unchanged one.
-    told_at: Option<Instant>,
+    last_template_at: Option<Instant>,
 }
 
 /// The newest job and the earlier ones that can still yield a block.
 pub(crate) struct JobBoard {
     newest: watch::Sender<Option<Arc<Job>>>,
-    pub(crate) known: RwLock<Known>,
+    pub(crate) known: RwLock<RecentJobs>,
     first_number: u64,
     miner_key: [u8; 32],
     /// The parents of the newest template. A subscriber fetches their timestamps.
@@ -232,14 +232,14 @@ impl JobBoard {
         &self,
         number: u64,
         sent: &SentJobs,
-    ) -> Result<(Arc<Job>, u64), NoSuchJob> {
+    ) -> Result<(Arc<Job>, u64), JobLookupError> {
         if let Some(found) = self.find(number).zip(sent.difficulty_of(number)) {
             return Ok(found);
         }
         let heights_late = self.heights_late_of_dropped(number);
         Err(match heights_late.filter(|_| sent.was_sent(number)) {
-            Some(heights_late_min) => NoSuchJob::TooOld { heights_late_min },
-            None => NoSuchJob::Unknown,
+            Some(heights_late_min) => JobLookupError::TooOld { heights_late_min },
+            None => JobLookupError::Unknown,
         })
     }
 
@@ -253,14 +253,15 @@ impl JobBoard {
     }
 
     /// Records that a daemon has just supplied a template.
-    pub(crate) fn note_template(&self) {
-        self.known.write().told_at = Some(Instant::now());
+    pub(crate) fn record_template(&self) {
+        self.known.write().last_template_at = Some(Instant::now());
     }
 
     /// Returns whether no daemon has supplied a template for so long that all jobs are worthless.
-    pub(crate) fn is_forsaken(&self) -> bool {
-        let told_at = self.known.read().told_at;
-        told_at.is_some_and(|told_at| told_at.elapsed() > SILENCE_MAX)
+    pub(crate) fn is_feed_stalled(&self) -> bool {
+        let last_template_at = self.known.read().last_template_at;
+        last_template_at
+            .is_some_and(|last_template_at| last_template_at.elapsed() > TEMPLATE_TIMEOUT)
     }
 
     /// Returns the number of the oldest retained job.
@@ -282,15 +283,15 @@ impl JobBoard {
     /// latest parent's timestamp.
     pub(crate) fn publish(&self, template: Arc<Template>, clock_ms: u64) -> Arc<Job> {
         let parents = self.parents_of(&template);
-        parents.note_template(template.header.timestamp_ms);
+        parents.record_template(template.header.timestamp_ms);
         let mut guard = self.known.write();
         let known = &mut *guard;
         let number = known.jobs.back().map_or(self.first_number, |job| job.number + 1);
         let job = Arc::new(Job::new(number, template, clock_ms, parents, self.miner_key));
         let height = job.template.height;
         known.jobs.push_back(job.clone());
-        let is_useless = |old: &Arc<Job>| old.template.height + STABLE_HEIGHTS < height;
-        while known.jobs.len() > JOBS_MAX || known.jobs.front().is_some_and(is_useless) {
+        let is_expired = |old: &Arc<Job>| old.template.height + STABLE_HEIGHTS < height;
+        while known.jobs.len() > JOBS_MAX || known.jobs.front().is_some_and(is_expired) {
             if let Some(dropped) = known.jobs.pop_front() {
                 known.dropped_height = known.dropped_height.max(dropped.template.height);
             }
@@ -304,7 +305,7 @@ impl JobBoard {
 
 /// The reason why shares for a job are not accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NoSuchJob {
+pub(crate) enum JobLookupError {
     /// The job was not sent on this connection, or belongs to another process.
     Unknown,
     /// The job is too old for the chain to accept a block on it.
@@ -332,11 +333,11 @@ impl SentJobs {
         while self.changes.get(1).is_some_and(|(first, _)| *first <= oldest_known) {
             self.changes.pop_front();
         }
-        let is_news = self.changes.back().is_none_or(|(_, last)| *last != difficulty);
-        if is_news {
+        let is_changed = self.changes.back().is_none_or(|(_, last)| *last != difficulty);
+        if is_changed {
             self.changes.push_back((job, difficulty));
         }
-        is_news
+        is_changed
     }
 
     /// Returns whether the job was ever sent on this connection.

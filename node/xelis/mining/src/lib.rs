@@ -36,10 +36,10 @@ mod templates;
 #[cfg(test)]
 mod testing;
 mod work;
-mod works;
+mod work_tracker;
 mod xatum;
 
 pub use address::XelisAddresses;
-pub use coin::{XelisParts, start};
-pub use getwork::{GetworkDoor, getwork_router};
+pub use coin::{XelisDeps, start};
+pub use getwork::{GetworkAcceptor, getwork_router};
 pub use listeners::{GETWORK, XATUM};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::future::BoxFuture;
-use raftpool_stratum::{Arrival, Handler, Protocol};
+use raftpool_stratum::{Handler, IncomingConnection, Protocol};
 
 use crate::coin::Context;
 use crate::getwork::HttpPort;
@@ -19,7 +19,7 @@ pub const XATUM: Protocol = Protocol::new("xatum");
 pub const GETWORK: Protocol = Protocol::new("getwork");
 
 /// Maximum time from connecting to the Xatum handshake.
-const XATUM_HELLO: Duration = Duration::from_secs(5);
+const XATUM_HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) fn handler(context: Arc<Context>, protocol: Protocol) -> Option<Arc<dyn Handler>> {
     match protocol {
@@ -33,14 +33,14 @@ pub(crate) fn handler(context: Arc<Context>, protocol: Protocol) -> Option<Arc<d
 struct StratumPort(Arc<Context>);
 
 impl Handler for StratumPort {
-    fn farewell(&self, message: &str) -> BytesMut {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         let mut out = BytesMut::new();
         write_print(&mut out, Level::Error, message);
         out
     }
 
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
-        Box::pin(self.0.clone().serve_lines(arrival, |client, context| {
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
+        Box::pin(self.0.clone().serve_lines(incoming, |client, context| {
             Box::new(stratum::Session::new(client, context))
         }))
     }
@@ -50,26 +50,26 @@ struct XatumPort(Arc<Context>);
 
 impl Handler for XatumPort {
     fn hello_max(&self) -> Option<Duration> {
-        Some(XATUM_HELLO)
+        Some(XATUM_HELLO_TIMEOUT)
     }
 
-    fn farewell(&self, message: &str) -> BytesMut {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         let mut out = BytesMut::new();
-        xatum::write_farewell(&mut out, message);
+        xatum::write_close_message(&mut out, message);
         out
     }
 
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
         let context = self.0.clone();
-        Box::pin(context.serve_lines(arrival, |client, _| Box::new(xatum::Session::new(client))))
+        Box::pin(context.serve_lines(incoming, |client, _| Box::new(xatum::Session::new(client))))
     }
 }
 
 /// Returns whether this miner keeps only the first line of each read (tnn-miner, since 2026).
 pub(crate) fn loses_lines(agent: &str) -> bool {
     const NAME: &str = "tnn-miner";
-    let begin = agent.get(..NAME.len());
-    begin.is_some_and(|begin| begin.eq_ignore_ascii_case(NAME))
+    let prefix = agent.get(..NAME.len());
+    prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case(NAME))
 }
 
 #[cfg(test)]
@@ -78,7 +78,7 @@ mod tests {
     use crate::testing;
 
     #[test]
-    fn the_miner_is_known_by_its_name() {
+    fn tnn_miner_is_detected_by_agent() {
         for agent in ["tnn-miner/0.5.1", "TNN-Miner 0.6", "tnn-miner"] {
             assert!(loses_lines(agent), "{agent}");
         }
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn xatum_waits_no_longer_for_a_hello_than_it_is_meant_to() {
+    async fn only_xatum_limits_hello_timeout() {
         let context = testing::server().await.context().unwrap();
         let hello_max = |protocol| handler(Arc::clone(&context), protocol).unwrap().hello_max();
         assert_eq!(hello_max(XATUM), Some(Duration::from_secs(5)));

@@ -24,57 +24,57 @@ const LOG_TARGET: &str = "raftpool_stratum::xelis::parents";
 
 /// Maximum time that a new job waits for its parents' timestamps. A daemon normally responds within
 /// a millisecond or two. After a late response, the job is reissued if necessary.
-const TOLD_WITHIN: Duration = Duration::from_millis(100);
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(100);
 /// A daemon that lags behind the template's daemon may receive the parents a moment later.
-const TRIES_MAX: u32 = 10;
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
+const ATTEMPTS_MAX: u32 = 10;
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum number of concurrent requests. Beyond it, the older ones are cancelled.
-const QUESTIONS_MAX: usize = 8;
+const REQUESTS_MAX: usize = 8;
 
 /// The parent blocks shared by one or more jobs.
 pub(crate) struct Parents {
     tips: Vec<Hash>,
-    latest: watch::Sender<Latest>,
+    latest: watch::Sender<LatestTimestamp>,
     /// The earliest timestamp of any template on these parents.
     template_ms: AtomicU64,
 }
 
 /// The timestamp of the latest parent, in milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy)]
-enum Latest {
+enum LatestTimestamp {
     /// No daemon has responded yet.
-    Asked,
+    Pending,
     /// No daemon returned it on the last attempt.
-    Untold,
-    At(u64),
+    Unavailable,
+    Known(u64),
 }
 
 impl Parents {
     pub(crate) fn new(tips: Vec<Hash>) -> Self {
         Self {
             tips,
-            latest: watch::Sender::new(Latest::Asked),
+            latest: watch::Sender::new(LatestTimestamp::Pending),
             template_ms: AtomicU64::new(u64::MAX),
         }
     }
 
-    pub(crate) fn are(&self, tips: &[Hash]) -> bool {
+    pub(crate) fn has_tips(&self, tips: &[Hash]) -> bool {
         self.tips == tips
     }
 
     /// Returns the timestamp of the latest parent, if known.
     pub(crate) fn latest_ms(&self) -> Option<u64> {
         match *self.latest.borrow() {
-            Latest::At(latest_ms) => Some(latest_ms),
-            Latest::Asked | Latest::Untold => None,
+            LatestTimestamp::Known(latest_ms) => Some(latest_ms),
+            LatestTimestamp::Pending | LatestTimestamp::Unavailable => None,
         }
     }
 
-    pub(crate) fn note_latest(&self, latest_ms: u64) {
-        self.latest.send_replace(Latest::At(latest_ms));
+    pub(crate) fn set_latest(&self, latest_ms: u64) {
+        self.latest.send_replace(LatestTimestamp::Known(latest_ms));
     }
 
-    pub(crate) fn note_template(&self, timestamp_ms: u64) {
+    pub(crate) fn record_template(&self, timestamp_ms: u64) {
         self.template_ms.fetch_min(timestamp_ms, Ordering::Relaxed);
     }
 
@@ -86,18 +86,17 @@ impl Parents {
     }
 
     /// Waits up to `RESPONSE_TIMEOUT` for the first response.
-    pub(crate) async fn told(&self) {
+    pub(crate) async fn wait_for_response(&self) {
         let mut latest = self.latest.subscribe();
-        let is_answered = |latest: &Latest| !matches!(latest, Latest::Asked);
+        let has_response = |latest: &LatestTimestamp| !matches!(latest, LatestTimestamp::Pending);
         // On timeout, the job is published with the template's timestamp.
-        let _ = time::timeout(TOLD_WITHIN, latest.wait_for(is_answered)).await;
+        let _ = time::timeout(RESPONSE_TIMEOUT, latest.wait_for(has_response)).await;
     }
 
     /// Completes when a parent is known to be later than `timestamp_ms`.
-    pub(crate) async fn are_later_than(&self, timestamp_ms: u64) {
+    pub(crate) async fn wait_until_later_than(&self, timestamp_ms: u64) {
         let mut latest = self.latest.subscribe();
-        let is_later =
-            |latest: &Latest| matches!(latest, Latest::At(latest_ms) if *latest_ms > timestamp_ms);
+        let is_later = |latest: &LatestTimestamp| matches!(latest, LatestTimestamp::Known(latest_ms) if *latest_ms > timestamp_ms);
         if latest.wait_for(is_later).await.is_err() {
             // Unreachable, because `self` owns the sender.
             future::pending().await
@@ -108,19 +107,19 @@ impl Parents {
 impl JobBoard {
     /// Subscribes to the parents of each new template. The subscriber is expected to fetch their
     /// timestamps.
-    pub(crate) fn wanted_parents(&self) -> watch::Receiver<Option<Arc<Parents>>> {
+    pub(crate) fn subscribe_parents(&self) -> watch::Receiver<Option<Arc<Parents>>> {
         self.parents.subscribe()
     }
 
     pub(crate) fn parents_of(&self, template: &Template) -> Arc<Parents> {
         let tips = &template.header.tips;
         let newest = self.parents.borrow().clone();
-        if let Some(newest) = newest.filter(|newest| newest.are(tips)) {
+        if let Some(newest) = newest.filter(|newest| newest.has_tips(tips)) {
             return newest;
         }
         let known = self.known.read();
         let mut jobs = known.jobs.iter().rev();
-        let sibling = jobs.find(|job| job.parents.are(tips));
+        let sibling = jobs.find(|job| job.parents.has_tips(tips));
         let parents = sibling.map(|job| job.parents.clone());
         let parents = parents.unwrap_or_else(|| Arc::new(Parents::new(tips.clone())));
         self.parents.send_replace(Some(parents.clone()));
@@ -128,10 +127,10 @@ impl JobBoard {
     }
 
     /// Waits briefly for the timestamps of a template's parents, if a subscriber is fetching them.
-    pub(crate) async fn learn_parents(&self, template: &Template) {
+    pub(crate) async fn wait_for_parents(&self, template: &Template) {
         let parents = self.parents_of(template);
         if self.parents.receiver_count() > 0 {
-            parents.told().await;
+            parents.wait_for_response().await;
         }
     }
 }
@@ -144,38 +143,38 @@ pub(crate) fn follow(
     daemons: Arc<dyn MiningDaemon>,
     stop: CancellationToken,
 ) -> impl Future<Output = ()> + Send + use<> {
-    let mut wanted = board.wanted_parents();
+    let mut parents_rx = board.subscribe_parents();
     async move {
-        let mut questions = JoinSet::new();
+        let mut requests = JoinSet::new();
         loop {
-            let parents = wanted.borrow_and_update().clone();
+            let parents = parents_rx.borrow_and_update().clone();
             if let Some(parents) = parents.filter(|parents| parents.latest_ms().is_none()) {
-                if questions.len() >= QUESTIONS_MAX {
-                    questions.shutdown().await;
+                if requests.len() >= REQUESTS_MAX {
+                    requests.shutdown().await;
                 }
-                questions.spawn(ask(parents, daemons.clone()));
+                requests.spawn(fetch_timestamp(parents, daemons.clone()));
             }
             loop {
                 tokio::select! {
                     () = stop.cancelled() => return,
-                    changed = wanted.changed() => match changed {
+                    changed = parents_rx.changed() => match changed {
                         Ok(()) => break,
                         Err(_) => return,
                     },
-                    Some(_) = questions.join_next() => {}
+                    Some(_) = requests.join_next() => {}
                 }
             }
         }
     }
 }
 
-async fn ask(parents: Arc<Parents>, daemons: Arc<dyn MiningDaemon>) {
-    for _ in 0..TRIES_MAX {
+async fn fetch_timestamp(parents: Arc<Parents>, daemons: Arc<dyn MiningDaemon>) {
+    for _ in 0..ATTEMPTS_MAX {
         match latest_of(&parents.tips, &*daemons).await {
-            Some(latest_ms) => return parents.note_latest(latest_ms),
-            None => parents.latest.send_replace(Latest::Untold),
+            Some(latest_ms) => return parents.set_latest(latest_ms),
+            None => parents.latest.send_replace(LatestTimestamp::Unavailable),
         };
-        time::sleep(RETRY_PAUSE).await;
+        time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -184,8 +183,8 @@ async fn latest_of(tips: &[Hash], daemons: &dyn MiningDaemon) -> Option<u64> {
     for tip in tips {
         match daemons.block(*tip).await {
             Ok(Some(block)) => latest_ms = latest_ms.max(Some(block.timestamp_ms)),
-            answer => {
-                let error = answer.as_ref().err().map(|error| error as &dyn std::error::Error);
+            response => {
+                let error = response.as_ref().err().map(|error| error as &dyn std::error::Error);
                 tracing::debug!(target: LOG_TARGET, %tip, error, "no daemon returned the timestamp of a tip");
                 return None;
             }

@@ -22,25 +22,25 @@ const TIMESTAMP_AHEAD_MS_MAX: u64 = 1_500;
 
 /// The reason why submitted work is not a valid share on this connection.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Unfit {
+pub(crate) enum InvalidWork {
     #[error("job not found")]
     JobNotFound,
     #[error("the job for height {0} is too old")]
-    Forgotten(u64),
+    Expired(u64),
     #[error("the miner key in the work is not the pool's key")]
-    Key,
+    WrongKey,
     #[error("the extra nonce does not match the job; only its last four bytes may be changed")]
-    ExtraNonce,
+    WrongExtraNonce,
     #[error("the timestamp is {0} ms earlier than that of the block's parents")]
-    Early(u64),
+    TimestampTooEarly(u64),
     #[error(
         "the timestamp is {0} ms ahead of the daemon's clock, the limit is \
          {TIMESTAMP_AHEAD_MS_MAX} ms"
     )]
-    Late(u64),
+    TimestampTooLate(u64),
 }
 
-struct Sent {
+struct SentWork {
     extra_nonce: u64,
     job: Arc<Job>,
     difficulty: u64,
@@ -50,17 +50,17 @@ struct Sent {
 #[derive(Default)]
 pub(crate) struct SentWorks {
     /// Newest last.
-    known: VecDeque<Sent>,
+    known: VecDeque<SentWork>,
     /// The extra nonce number of the first job ever sent.
     first: Option<u64>,
     /// The greatest height of any evicted job.
-    forgotten_height: u64,
+    evicted_height: u64,
 }
 
 impl SentWorks {
     /// Records that a job was sent with the given extra nonce number, and evicts jobs numbered
     /// below `oldest_known`.
-    pub(crate) fn note(
+    pub(crate) fn record(
         &mut self,
         extra_nonce: u64,
         job: &Arc<Job>,
@@ -73,10 +73,10 @@ impl SentWorks {
         {
             if let Some(sent) = self.known.pop_front() {
                 let height = sent.job.height();
-                self.forgotten_height = self.forgotten_height.max(height);
+                self.evicted_height = self.evicted_height.max(height);
             }
         }
-        self.known.push_back(Sent { extra_nonce, job: job.clone(), difficulty });
+        self.known.push_back(SentWork { extra_nonce, job: job.clone(), difficulty });
     }
 
     /// Returns the job that `work` belongs to, and the difficulty it was sent with.
@@ -85,35 +85,34 @@ impl SentWorks {
         work: &Work,
         extra_nonces: &ExtraNonces,
         oldest_known: u64,
-    ) -> Result<(Arc<Job>, u64), Unfit> {
+    ) -> Result<(Arc<Job>, u64), InvalidWork> {
         let work = &work.0;
-        let is_candidate = |sent: &&Sent| {
+        let is_candidate = |sent: &&SentWork| {
             sent.job.number >= oldest_known && sent.job.template.work_hash.0 == work.work_hash
         };
         let mut candidates = self.known.iter().rev().filter(is_candidate).peekable();
         let number = number_in(&work.extra_nonce);
         let is_ours = extra_nonces.numbered(number)[..FIXED_SIZE] == work.extra_nonce[..FIXED_SIZE];
         let oldest = self.known.front().map_or(u64::MAX, |sent| sent.extra_nonce);
-        let is_forgotten = is_ours && (self.first.unwrap_or(u64::MAX)..oldest).contains(&number);
+        let is_evicted = is_ours && (self.first.unwrap_or(u64::MAX)..oldest).contains(&number);
         let Some(newest) = candidates.peek() else {
-            return Err(match is_forgotten {
-                true => Unfit::Forgotten(self.forgotten_height),
-                false => Unfit::JobNotFound,
+            return Err(match is_evicted {
+                true => InvalidWork::Expired(self.evicted_height),
+                false => InvalidWork::JobNotFound,
             });
         };
         if work.miner_key != newest.job.miner_key {
-            return Err(Unfit::Key);
+            return Err(InvalidWork::WrongKey);
         }
         if !is_ours {
-            return Err(Unfit::ExtraNonce);
+            return Err(InvalidWork::WrongExtraNonce);
         }
-        let sent =
-            candidates.find(|sent| sent.extra_nonce == number).ok_or(match is_forgotten {
-                true => Unfit::Forgotten(self.forgotten_height),
-                // The work belongs to an earlier connection.
-                false if number < oldest => Unfit::JobNotFound,
-                false => Unfit::ExtraNonce,
-            })?;
+        let sent = candidates.find(|sent| sent.extra_nonce == number).ok_or(match is_evicted {
+            true => InvalidWork::Expired(self.evicted_height),
+            // The work belongs to an earlier connection.
+            false if number < oldest => InvalidWork::JobNotFound,
+            false => InvalidWork::WrongExtraNonce,
+        })?;
         check_timestamp(&sent.job, work.timestamp_ms)?;
         Ok((sent.job.clone(), sent.difficulty))
     }
@@ -123,16 +122,18 @@ impl SentWorks {
 ///
 /// Miners use their own clocks, which may be behind the daemon's. The job's own timestamp is always
 /// valid, even if a parent has pushed it far ahead of the daemon's clock.
-fn check_timestamp(job: &Job, timestamp_ms: u64) -> Result<(), Unfit> {
+fn check_timestamp(job: &Job, timestamp_ms: u64) -> Result<(), InvalidWork> {
     let earliest_ms = job.earliest_ms();
     if timestamp_ms < earliest_ms {
-        return Err(Unfit::Early(earliest_ms - timestamp_ms));
+        return Err(InvalidWork::TimestampTooEarly(earliest_ms - timestamp_ms));
     }
     if timestamp_ms == job.timestamp_ms {
         return Ok(());
     }
     match timestamp_ms.saturating_sub(job.daemon_now_ms()) {
-        ahead_ms if ahead_ms > TIMESTAMP_AHEAD_MS_MAX => Err(Unfit::Late(ahead_ms)),
+        ahead_ms if ahead_ms > TIMESTAMP_AHEAD_MS_MAX => {
+            Err(InvalidWork::TimestampTooLate(ahead_ms))
+        }
         _ => Ok(()),
     }
 }

@@ -17,7 +17,10 @@ impl Spelling {
     ///
     /// A miner that lists no algorithms gets the default. Before the first template, any XELIS
     /// algorithm is accepted.
-    pub(crate) fn choose(names: Option<&[String]>, now: Option<Algorithm>) -> Result<Self, String> {
+    pub(crate) fn choose(
+        names: Option<&[String]>,
+        current: Option<Algorithm>,
+    ) -> Result<Self, String> {
         let Some(names) = names.filter(|names| !names.is_empty()) else {
             return Ok(Self::default());
         };
@@ -26,7 +29,7 @@ impl Spelling {
             let Ok(algorithm) = name.parse::<Algorithm>() else {
                 continue;
             };
-            if now.is_some_and(|now| now != algorithm) {
+            if current.is_some_and(|current| current != algorithm) {
                 continue;
             }
             if !name.eq_ignore_ascii_case(algorithm.legacy_name()) {
@@ -34,10 +37,10 @@ impl Spelling {
             }
             legacy = true;
         }
-        match (legacy, now) {
+        match (legacy, current) {
             (true, _) => Ok(Self::Legacy),
-            (false, Some(now)) => {
-                Err(format!("this pool mines {now}, which is not among the miner's algorithms"))
+            (false, Some(current)) => {
+                Err(format!("this pool mines {current}, which is not among the miner's algorithms"))
             }
             (false, None) => Err("the miner offered no XELIS algorithm".to_owned()),
         }
@@ -48,13 +51,13 @@ impl Spelling {
 mod tests {
     use super::*;
 
-    fn spelling(names: &[&str], now: Option<Algorithm>) -> Option<Spelling> {
+    fn spelling(names: &[&str], current: Option<Algorithm>) -> Option<Spelling> {
         let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
-        Spelling::choose(Some(&names), now).ok()
+        Spelling::choose(Some(&names), current).ok()
     }
 
     #[test]
-    fn algorithm_is_spelled_as_the_miner_does() {
+    fn spelling_follows_miners_offer() {
         let v3 = Some(Algorithm::V3);
         assert_eq!(Spelling::choose(None, v3), Ok(Spelling::Daemon));
         let (daemon, legacy) = (Some(Spelling::Daemon), Some(Spelling::Legacy));

@@ -11,7 +11,7 @@ use crate::getwork::login_of_request;
 const LOGINS: &str = include_str!("../../../../dashboard/src/coins/xelis/logins.json");
 
 #[test]
-fn every_generated_command_selects_the_chosen_address_worker_and_scheme() {
+fn generated_commands_select_chosen_address_worker_and_scheme() {
     let rows: Vec<Value> = serde_json::from_str(LOGINS).unwrap();
     assert!(rows.iter().any(|row| row["expected"]["scheme"] == "solo"));
     assert!(rows.iter().any(|row| row["expected"]["referral"].is_string()));

@@ -16,7 +16,7 @@ const LOG_TARGET: &str = "raftpool_stratum::xelis::templates";
 
 /// Timing parameters of [`follow`].
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Pace {
+pub(crate) struct JobIntervals {
     /// The age at which a job is reissued with a fresh timestamp.
     pub(crate) refresh: Duration,
     /// Minimum interval between two jobs on the same tips.
@@ -30,36 +30,36 @@ pub(crate) struct Pace {
 pub(crate) async fn follow(
     board: Arc<JobBoard>,
     mut templates: watch::Receiver<Option<Arc<Template>>>,
-    pace: Pace,
+    intervals: JobIntervals,
     stop: CancellationToken,
 ) {
-    let mut current: Option<Current> = None;
-    let (mut is_feed_open, mut is_news) = (true, true);
+    let mut current: Option<CurrentJob> = None;
+    let (mut is_feed_open, mut has_update) = (true, true);
     loop {
         let newest = templates.borrow_and_update().clone();
         if let Some(template) = newest {
-            if std::mem::take(&mut is_news) {
-                board.note_template();
+            if std::mem::take(&mut has_update) {
+                board.record_template();
             }
             match &mut current {
                 Some(current) if !current.is_urgent(&template) => current.consider(template),
                 _ => {
-                    board.learn_parents(&template).await;
-                    current = Some(Current::publish(&board, template));
+                    board.wait_for_parents(&template).await;
+                    current = Some(CurrentJob::publish(&board, template));
                 }
             }
         }
-        let due = current.as_ref().map(|current| current.due(pace));
+        let due = current.as_ref().map(|current| current.due(intervals));
         tokio::select! {
             () = stop.cancelled() => return,
             changed = templates.changed(), if is_feed_open => {
                 is_feed_open = changed.is_ok();
-                is_news = is_feed_open;
+                has_update = is_feed_open;
             }
             () = sleep_until(due) => {
                 current = current.map(|current| current.republish(&board));
             }
-            () = is_too_early(current.as_ref()) => {
+            () = wait_until_too_early(current.as_ref()) => {
                 tracing::info!(target: LOG_TARGET, "job timestamp was earlier than its latest parent; reissuing the \
                     job");
                 current = current.map(|current| current.republish(&board));
@@ -75,23 +75,23 @@ async fn sleep_until(due: Option<Instant>) {
     }
 }
 
-async fn is_too_early(current: Option<&Current>) {
+async fn wait_until_too_early(current: Option<&CurrentJob>) {
     match current {
-        Some(Current { job, .. }) => job.parents.are_later_than(job.timestamp_ms).await,
+        Some(CurrentJob { job, .. }) => job.parents.wait_until_later_than(job.timestamp_ms).await,
         None => std::future::pending().await,
     }
 }
 
 /// The template being mined, and its pending replacement.
-struct Current {
+struct CurrentJob {
     job: Arc<Job>,
     template: Arc<Template>,
     received: Instant,
     published: Instant,
-    waiting: Option<(Arc<Template>, Instant)>,
+    pending: Option<(Arc<Template>, Instant)>,
 }
 
-impl Current {
+impl CurrentJob {
     fn publish(board: &JobBoard, template: Arc<Template>) -> Self {
         let now = Instant::now();
         Self {
@@ -99,29 +99,29 @@ impl Current {
             template,
             received: now,
             published: now,
-            waiting: None,
+            pending: None,
         }
     }
 
     fn is_urgent(&self, template: &Template) -> bool {
-        let present = &self.template;
-        template.header.tips != present.header.tips
-            || template.height != present.height
-            || template.algorithm != present.algorithm
-            || template.difficulty != present.difficulty
+        let current = &self.template;
+        template.header.tips != current.header.tips
+            || template.height != current.height
+            || template.algorithm != current.algorithm
+            || template.difficulty != current.difficulty
     }
 
     fn consider(&mut self, template: Arc<Template>) {
-        let newest = self.waiting.as_ref().map_or(&self.template, |(waiting, _)| waiting);
+        let newest = self.pending.as_ref().map_or(&self.template, |(pending, _)| pending);
         if newest.work_hash != template.work_hash {
-            self.waiting = Some((template, Instant::now()));
+            self.pending = Some((template, Instant::now()));
         }
     }
 
-    fn due(&self, pace: Pace) -> Instant {
-        match self.waiting {
-            Some(_) => self.published + pace.same_tips,
-            None => self.published + pace.refresh,
+    fn due(&self, intervals: JobIntervals) -> Instant {
+        match self.pending {
+            Some(_) => self.published + intervals.same_tips,
+            None => self.published + intervals.refresh,
         }
     }
 
@@ -131,7 +131,7 @@ impl Current {
     /// the template's timestamp instead of reading the local clock.
     fn republish(mut self, board: &JobBoard) -> Self {
         let now = Instant::now();
-        if let Some((template, received)) = self.waiting.take() {
+        if let Some((template, received)) = self.pending.take() {
             (self.template, self.received) = (template, received);
         }
         let age_ms = milliseconds(now - self.received);

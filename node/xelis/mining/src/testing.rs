@@ -6,17 +6,17 @@ use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
 use raftpool_ledger::Clock;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use tokio::sync::watch;
 
-use crate::XelisParts;
+use crate::XelisDeps;
 use crate::jobs::{Job, JobBoard};
 
 const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
 /// Returns dependencies with no daemon and no template.
-pub(crate) fn parts() -> XelisParts {
-    XelisParts {
+pub(crate) fn deps() -> XelisDeps {
+    XelisDeps {
         daemons: DaemonSet::start(Vec::new(), Network::Devnet),
         templates: watch::Sender::new(None).subscribe(),
         extra_nonce_key: [9; 32],
@@ -35,14 +35,14 @@ impl Clock for StoppedClock {
 
 /// Starts a server with an empty ledger.
 pub(crate) async fn server() -> StratumServer {
-    let server_parts = StratumParts {
+    let server_deps = StratumDeps {
         cluster: Arc::new(MemoryCluster::new()),
         clock: Arc::new(StoppedClock),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
     };
     let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
-    crate::start(config, server_parts, parts()).await.unwrap()
+    crate::start(config, server_deps, deps()).await.unwrap()
 }
 
 /// Creates a template with the given number of transactions. Templates of the same height share

@@ -38,12 +38,12 @@ impl Work {
 
     /// Parses base64-encoded work. The error is a message for the miner.
     pub(crate) fn from_base64(text: &str) -> Result<Self, &'static str> {
-        const PROBLEM: &str = "the data must be 112 bytes in base64";
+        const ERROR: &str = "the data must be 112 bytes in base64";
         if text.len() > WORK_SIZE.div_ceil(3) * 4 {
-            return Err(PROBLEM);
+            return Err(ERROR);
         }
-        let bytes = BASE64.decode(text).map_err(|_| PROBLEM)?;
-        let bytes: [u8; WORK_SIZE] = bytes.try_into().map_err(|_| PROBLEM)?;
+        let bytes = BASE64.decode(text).map_err(|_| ERROR)?;
+        let bytes: [u8; WORK_SIZE] = bytes.try_into().map_err(|_| ERROR)?;
         Ok(Self(MinerWork::from_bytes(&bytes)))
     }
 
@@ -95,7 +95,7 @@ pub(crate) fn may_meet(mut hash: [u8; 32], difficulty: u64) -> bool {
 
 /// Returns the highest difficulty that `hash` meets.
 pub(crate) fn difficulty_of(hash: &[u8; 32]) -> impl Display + use<> {
-    Difficulty::of_hash(hash)
+    Difficulty::from_hash(hash)
 }
 
 #[cfg(test)]
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_work_is_read_whole_or_not_at_all() {
+    fn work_is_parsed_only_if_complete() {
         let work = Work::from_hex(&"5a".repeat(112)).unwrap();
         assert_eq!(work.0.to_bytes(), [0x5a; WORK_SIZE]);
         for text in ["", "5a", &"5a".repeat(111), &"zz".repeat(112)] {
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_that_was_written_counts_in_both_orders() {
+    fn claimed_hash_is_checked_in_both_byte_orders() {
         let mut hash = [0xff; 32];
         assert!(may_meet(hash, 1) && !may_meet(hash, 300));
         hash[0] = 0;

@@ -10,5 +10,5 @@
 mod messages;
 mod session;
 
-pub(crate) use messages::{Message, is_message, parse, write_farewell, write_job};
+pub(crate) use messages::{Message, is_message, parse, write_close_message, write_job};
 pub(crate) use session::Session;

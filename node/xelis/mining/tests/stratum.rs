@@ -3,23 +3,23 @@
 
 pub mod harness;
 
-mod arrivals;
 mod attacks;
 mod bans;
 mod blocks;
 mod broad_bans;
+mod client_quirks;
 mod clients;
+mod connection_limits;
 mod difficulty;
 mod durability;
 mod getwork;
 mod getwork_port;
 mod hostile;
 mod integrated;
-mod newcomers;
-mod places;
+mod listeners;
+mod new_workers;
 mod referrals;
 mod sessions;
 mod shares;
-mod sloppy;
 mod tokens;
 mod xatum;

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use raftpool_chain::{
     Address, BoxFuture, EXTRA_DATA_BYTES_MAX, Network, PayoutDaemon, PeersNeeded,
-    SubmitTransactionAnswer,
+    SubmitTransactionResponse,
 };
 use raftpool_coin::payout::{
-    Answer, Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SyncStatus,
+    Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SubmitStatus,
+    SyncStatus,
 };
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
@@ -23,7 +24,7 @@ use crate::integrated;
 /// Transfers add little: a full one (255 payees, 84 KiB) costs 0.02 XEL, or 0.28 XEL if all payees
 /// are new. Without this limit, one faulty daemon could make the pool owe more than it has. An
 /// operator can confirm a block above the limit.
-const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
+const UNVERIFIED_FEES_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
 
 /// Maximum gas for one contract call (the daemon's `MAX_GAS_USAGE_PER_TX`): 5 XEL.
 const CALL_GAS_MAX_ATOMIC: u64 = 500_000_000;
@@ -63,7 +64,7 @@ impl PayoutChain for XelisChain {
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
-        FEES_OF_ONE_DAEMON_MAX_ATOMIC
+        UNVERIFIED_FEES_MAX_ATOMIC
     }
 
     fn slots(&self) -> Slots<'_> {
@@ -74,12 +75,12 @@ impl PayoutChain for XelisChain {
         adapt(self.daemons.clone())
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
-        self.daemons.opinions().into_iter().map(adapt).collect()
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+        self.daemons.healthy_members().into_iter().map(adapt).collect()
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
-        self.daemons.missing_opinions()
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
+        self.daemons.unhealthy_members()
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
@@ -93,10 +94,13 @@ impl PayoutChain for XelisChain {
         })
     }
 
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         Box::pin(async move {
-            let answer = self.daemons.submit_transaction(tx).await.map_err(daemon_error)?;
-            Ok((meaning(&answer), describe(&answer)))
+            let response = self.daemons.submit_transaction(tx).await.map_err(daemon_error)?;
+            Ok((classify(&response), describe(&response)))
         })
     }
 
@@ -107,7 +111,7 @@ impl PayoutChain for XelisChain {
     }
 
     /// The total data size of integrated addresses is limited per transaction.
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
         let mut bytes = 0;
         let fits = |(address, _): &&(String, u64)| {
             let address = Address::parse_payee(address, self.network);
@@ -142,24 +146,24 @@ impl NonceSource for XelisChain {
     }
 }
 
-fn meaning(answer: &SubmitTransactionAnswer) -> Answer {
-    use SubmitTransactionAnswer as A;
-    match answer {
-        A::Accepted | A::AlreadyPending | A::AlreadyExecuted => Answer::Taken,
-        A::NonceConflict { .. } => Answer::SlotContested,
-        A::TryLater { .. } => Answer::TryLater,
-        A::Refused { .. } => Answer::Refused,
+fn classify(response: &SubmitTransactionResponse) -> SubmitStatus {
+    use SubmitTransactionResponse as A;
+    match response {
+        A::Accepted | A::AlreadyPending | A::AlreadyExecuted => SubmitStatus::Accepted,
+        A::NonceConflict { .. } => SubmitStatus::SlotContested,
+        A::TryLater { .. } => SubmitStatus::TryLater,
+        A::Rejected { .. } => SubmitStatus::Rejected,
     }
 }
 
-fn describe(answer: &SubmitTransactionAnswer) -> String {
-    use SubmitTransactionAnswer as A;
-    match answer {
+fn describe(response: &SubmitTransactionResponse) -> String {
+    use SubmitTransactionResponse as A;
+    match response {
         A::Accepted => "accepted".into(),
         A::AlreadyPending => "already pending".into(),
         A::AlreadyExecuted => "already executed".into(),
         A::NonceConflict { kind, message } => format!("nonce conflict: {message} ({kind})"),
         A::TryLater { kind, message } => format!("try later: {message} ({kind})"),
-        A::Refused { kind, message } => format!("rejected: {message} ({kind})"),
+        A::Rejected { kind, message } => format!("rejected: {message} ({kind})"),
     }
 }

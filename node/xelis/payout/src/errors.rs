@@ -7,7 +7,7 @@ use raftpool_chain::ChainError;
 use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
 
 /// RPC error kinds that are caused by a transaction's recipients.
-const ABOUT_PAYEES: [&str; 4] = [
+const PAYEE_ERROR_KINDS: [&str; 4] = [
     "SENDER_IS_RECEIVER",
     "INVALID_NETWORK",
     "INVALID_ADDRESS_PARAMS",
@@ -15,19 +15,19 @@ const ABOUT_PAYEES: [&str; 4] = [
 ];
 
 /// HTTP statuses for a wrong user name or password.
-const DENIALS: [u16; 2] = [401, 403];
+const AUTH_FAILURE_STATUSES: [u16; 2] = [401, 403];
 
 pub(crate) fn wallet_error(error: ChainError) -> WalletError {
     let message = error.with_causes();
     let kind = match error {
-        ChainError::Rpc { kind, .. } if ABOUT_PAYEES.contains(&kind.as_str()) => {
+        ChainError::Rpc { kind, .. } if PAYEE_ERROR_KINDS.contains(&kind.as_str()) => {
             WalletErrorKind::Payee
         }
         ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
         ChainError::Unreachable { .. }
         | ChainError::WrongNetwork { .. }
         | ChainError::NoHealthyDaemon { .. } => WalletErrorKind::Unreachable,
-        ChainError::HttpStatus { status, .. } if DENIALS.contains(&status) => {
+        ChainError::HttpStatus { status, .. } if AUTH_FAILURE_STATUSES.contains(&status) => {
             WalletErrorKind::Denied(status)
         }
         _ => WalletErrorKind::Other,

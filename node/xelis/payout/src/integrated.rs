@@ -10,7 +10,7 @@ use raftpool_ledger::view::LedgerView;
 use serde_json::Value;
 
 /// Number of miners read at a time while searching for the integrated addresses of one key.
-const PAGE: usize = 256;
+const PAGE_SIZE: usize = 256;
 /// Number of matching addresses at which the search stops.
 const CANDIDATES_MAX: usize = 16;
 
@@ -37,7 +37,7 @@ pub(crate) fn attribute(
         }
         rebuilt => rebuilt,
     };
-    let known = look_alikes(view, &plain, &data, network)?;
+    let known = matching_addresses(view, &plain, &data, network)?;
     Ok(match (&known[..], rebuilt) {
         ([only], _) => Attribution::Guessed(only.clone()),
         ([], Some(rebuilt)) => Attribution::Guessed(rebuilt),
@@ -65,7 +65,7 @@ fn parse(transfer: &SpentTo, network: Network) -> Option<(Address, Value)> {
     Some((Address::parse(&transfer.address, network).ok()?, data))
 }
 
-fn look_alikes(
+fn matching_addresses(
     view: &LedgerView<'_>,
     plain: &Address,
     data: &Value,
@@ -78,11 +78,11 @@ fn look_alikes(
     };
     let (mut found, mut after) = (Vec::new(), plain.key_prefix().to_owned());
     while found.len() < CANDIDATES_MAX {
-        let mut page = view.miners(Some(&after), PAGE)?;
+        let mut page = view.miners(Some(&after), PAGE_SIZE)?;
         page.retain(|miner| miner.address.starts_with(plain.key_prefix()));
         found.extend(page.iter().map(|it| &it.address).filter(is_match).cloned());
         match page.pop() {
-            Some(last) if page.len() + 1 == PAGE => after = last.address,
+            Some(last) if page.len() + 1 == PAGE_SIZE => after = last.address,
             _ => break,
         }
     }

@@ -72,7 +72,7 @@ impl Wallet for XelisWallet {
     fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {
         Box::pin(async move {
             let spends = self.wallet.spends(from).await.map_err(wallet_error)?;
-            Ok(spends.into_iter().map(convert).collect())
+            Ok(spends.into_iter().map(convert_spend).collect())
         })
     }
 
@@ -109,7 +109,7 @@ impl Wallet for XelisWallet {
             let transfers = self.transfers(payout)?;
             let built = self.wallet.build(&transfers, payout.nonce, fee_atomic).await;
             let built = built.map_err(wallet_error)?;
-            check(&built, payout, fee_atomic, self.pool_address.as_str())
+            validate_transaction(&built, payout, fee_atomic, self.pool_address.as_str())
                 .map_err(WalletError::other)?;
             Ok(SignedTransaction {
                 tx_hash: built.hash.0,
@@ -123,7 +123,7 @@ impl Wallet for XelisWallet {
     }
 }
 
-fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
+fn convert_spend(spend: raftpool_chain::WalletSpend) -> WalletSpend {
     let amounts = spend.transfers.iter().map(|to| to.amount_atomic);
     let amount_atomic = amounts.fold(0, u64::saturating_add);
     let transfers = spend.transfers.into_iter().map(|to| SpentTo {
@@ -145,7 +145,7 @@ fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
 
 /// Checks that a built transaction matches the payout record. This runs before the transaction is
 /// stored, and only stored transactions are ever sent.
-fn check(
+fn validate_transaction(
     built: &BuiltTransaction,
     payout: &Payout,
     fee_atomic: u64,
@@ -160,12 +160,12 @@ fn check(
     if built.nonce != payout.nonce {
         return Err(format!("built with nonce {} instead of {}", built.nonce, payout.nonce));
     }
-    let mut wanted: Vec<(String, u64)> =
+    let mut expected: Vec<(String, u64)> =
         payout.payees.iter().map(|p| (p.address.clone(), p.transfer_atomic)).collect();
     let mut found = built.transfers.clone();
-    wanted.sort();
+    expected.sort();
     found.sort();
-    if wanted != found {
+    if expected != found {
         return Err("the built transaction has different payees or amounts".into());
     }
     if built.fee_atomic != fee_atomic {

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_names_its_version() {
+    fn all_aliases_parse() {
         for (text, algorithm) in [
             ("xel/v1", Algorithm::V1),
             ("xel/0", Algorithm::V1),
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn own_spellings_parse_back() {
+    fn names_round_trip() {
         for algorithm in Algorithm::ALL {
             assert_eq!(algorithm.to_string().parse(), Ok(algorithm));
             assert_eq!(algorithm.legacy_name().parse(), Ok(algorithm));
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_names_are_refused_and_cut() {
+    fn unknown_names_are_rejected_and_truncated() {
         for text in ["", "xel/", "xel/4", "xel/v4", " xel/v3", "rx/0"] {
             assert_eq!(text.parse::<Algorithm>(), Err(PowError::UnknownAlgorithm(text.to_owned())));
         }

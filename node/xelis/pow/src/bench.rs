@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_short_measurement_gives_both_rates() {
+    fn short_measurement_reports_both_rates() {
         let result = measure(Algorithm::V3, 2, Duration::from_millis(20));
         assert!(result.fast_hashes_per_second > 0.0);
         assert!(result.portable_hashes_per_second > 0.0);

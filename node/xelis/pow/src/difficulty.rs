@@ -66,7 +66,7 @@ impl Difficulty {
 
     /// Returns the highest difficulty whose target the hash meets, or 2^256 - 1 for an all-zero
     /// hash.
-    pub fn of_hash(hash: &[u8; 32]) -> Self {
+    pub fn from_hash(hash: &[u8; 32]) -> Self {
         let hash = U256::from_be_bytes(*hash);
         Self(U256::MAX.checked_div(hash).unwrap_or(U256::MAX))
     }

@@ -50,18 +50,18 @@ fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
             if exceeds { D::quotient_of_pair(dividend, divisor) } else { a ^ b }
         }
         // The high word of a product; partial products above 2^128 are discarded.
-        14 => high_word(a, c).wrapping_add(b.wrapping_mul(c)),
+        14 => mul_high(a, c).wrapping_add(b.wrapping_mul(c)),
         _ => {
             let rotated = result.rotate_right(r as u32);
             let early = c.wrapping_mul(rotated);
-            high_word(c, b).wrapping_add(a.wrapping_mul(b)).wrapping_add(early)
+            mul_high(c, b).wrapping_add(a.wrapping_mul(b)).wrapping_add(early)
         }
     }
 }
 
 /// Returns the upper 64 bits of a product.
 #[inline(always)]
-fn high_word(left: u64, right: u64) -> u64 {
+fn mul_high(left: u64, right: u64) -> u64 {
     ((u128::from(left) * u128::from(right)) >> 64) as u64
 }
 

@@ -21,7 +21,7 @@ impl Hasher {
     ///
     /// The first call in a process benchmarks the kernels, which takes about 30 ms.
     pub fn new() -> Self {
-        Self::with_kernel(Kernel::quickest())
+        Self::with_kernel(Kernel::fastest())
     }
 
     /// Creates a hasher that follows the specification line by line. It gives the same results, but

@@ -8,7 +8,7 @@ const THREADS: u64 = 2;
 const WORKS_PER_THREAD: usize = 5_000;
 
 #[test]
-fn ten_thousand_random_works_hash_alike() {
+fn fast_and_portable_agree_on_random_work() {
     std::thread::scope(|scope| {
         for seed in 0..THREADS {
             scope.spawn(move || check(seed, WORKS_PER_THREAD));

@@ -78,7 +78,7 @@ fn recorded_solutions_meet_their_jobs_targets() {
                 "{kind}: {} at {difficulty} misses its target",
                 hex::encode(hash)
             );
-            assert!(Difficulty::of_hash(&hash) >= difficulty);
+            assert!(Difficulty::from_hash(&hash) >= difficulty);
             solved += 1;
         }
         assert!(solved > 3, "the recording holds solutions, {solved} were seen");

@@ -5,12 +5,12 @@ use raftpool_devnet::Endpoint;
 use serde_json::json;
 
 use super::Nemesis;
-use crate::chaos::fault::{PartialFault, Who};
-use crate::proxy::Way;
+use crate::chaos::fault::{NodeRole, PartialFault};
+use crate::proxy::ProxyLink;
 
 impl Nemesis {
     /// Keeps a fault in place until `during` completes.
-    pub async fn impose(
+    pub async fn with_fault(
         &self,
         fault: PartialFault,
         during: impl Future<Output = Result<()>>,
@@ -46,15 +46,15 @@ impl Nemesis {
             }
             PartialFault::SlowDisk(who, ms) => {
                 let member = self.resolve(who).await?;
-                member.order_faults(&format!("log_sync_ms={ms}\n"))?;
-                during.await.and(member.order_faults(""))
+                member.set_faults(&format!("log_sync_ms={ms}\n"))?;
+                during.await.and(member.set_faults(""))
             }
             PartialFault::FullDisk => self.keep_disk_full(during).await,
             PartialFault::OneWay(from, to) => {
                 let (from, to) = (self.resolve(from).await?.id, self.resolve(to).await?.id);
-                self.pool.ways.set(from, to, Way::HELD);
+                self.pool.links.set(from, to, ProxyLink::HELD);
                 let checked = during.await;
-                self.pool.ways.heal();
+                self.pool.links.heal();
                 checked
             }
         }
@@ -66,15 +66,15 @@ impl Nemesis {
         let mut members = self.pool.members().into_iter();
         let member = match members.find(|member| member.disk.is_some()) {
             Some(member) => member,
-            None => self.resolve(Who::Leader).await?,
+            None => self.resolve(NodeRole::Leader).await?,
         };
         match &member.disk {
             Some(disk) => disk.fill()?,
-            None => member.order_faults("log_write_fails\n")?,
+            None => member.set_faults("log_write_fails\n")?,
         }
         let checked = during.await;
-        member.disk.iter().try_for_each(|disk| disk.relieve())?;
-        member.order_faults("")?;
+        member.disk.iter().try_for_each(|disk| disk.free_space())?;
+        member.set_faults("")?;
         checked.and(self.restart_dead(&member).await)
     }
 }

@@ -3,21 +3,21 @@
 use anyhow::Result;
 
 use super::Nemesis;
-use crate::chaos::fault::{ShareFault, Who};
+use crate::chaos::fault::{NodeRole, ShareFault};
 use crate::chaos::tally::{Tallies, Tally};
 use crate::cluster::{HEALING_DEADLINE, Member};
 use crate::miner::ScriptedMiner;
 use crate::processes::{DEADLINE, MINERS};
-use crate::proxy::Way;
+use crate::proxy::ProxyLink;
 use crate::switches::LOST_RESPONSE_VARIABLE;
 use crate::wait;
 
 impl Nemesis {
     /// Submits one share under a fault, adds its response to `tallies`, and undoes the fault. Fails
     /// if the share gets no response or the cluster does not recover.
-    pub async fn strike_share(&self, fault: ShareFault, tallies: &Tallies) -> Result<()> {
+    pub async fn inject_share_fault(&self, fault: ShareFault, tallies: &Tallies) -> Result<()> {
         self.timeline.note(format_args!("{fault:?}"));
-        let member = self.resolve(Who::Follower(0)).await?;
+        let member = self.resolve(NodeRole::Follower(0)).await?;
         let tally = match fault {
             ShareFault::Isolation => self.submit_in_isolation(&member).await?,
             ShareFault::LostResponse => self.submit_with_lost_response(&member).await?,
@@ -29,7 +29,7 @@ impl Nemesis {
     async fn submit_in_isolation(&self, member: &Member) -> Result<Tally> {
         let miner = connect(member, ShareFault::Isolation).await?;
         for other in self.pool.members() {
-            self.pool.ways.set_both(member.id, other.id, Way::BROKEN);
+            self.pool.links.set_both(member.id, other.id, ProxyLink::BROKEN);
         }
         let tally = submit(miner).await?;
         member.process.kill().await;
@@ -39,7 +39,7 @@ impl Nemesis {
             Ok(leader.filter(|leader| *leader != member.id))
         })
         .await?;
-        self.pool.ways.heal();
+        self.pool.links.heal();
         self.start_if_ended(member).await?;
         Ok(tally)
     }
@@ -60,9 +60,9 @@ async fn connect(member: &Member, fault: ShareFault) -> Result<ScriptedMiner> {
 
 async fn submit(mut miner: ScriptedMiner) -> Result<Tally> {
     miner.submit_fresh(1).await?;
-    miner.read_answers().await?;
+    miner.read_responses().await?;
     let mut tally = Tally { accepted: miner.accepted, ..Tally::default() };
-    for message in &miner.refused {
+    for message in &miner.rejected {
         tally.count_error(message);
     }
     Ok(tally)

@@ -21,7 +21,7 @@ use crate::cluster::{ClusterPool, HEALING_DEADLINE};
 use crate::wait;
 
 /// Longer than the time that a node waits for a leader.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
 /// Range of values that the ledger accepts and that let a payout include both test payees. Each is
 /// written once, so that a read identifies the write it saw.
 const FIRST_VALUE: u32 = 2;
@@ -102,17 +102,17 @@ impl Clients {
     /// unexpected response.
     pub async fn stop(mut self) -> (History, Vec<anyhow::Error>) {
         self.stop.send_replace(true);
-        let mut complaints = Vec::new();
+        let mut errors = Vec::new();
         while let Some(ended) = self.tasks.join_next().await {
-            complaints.extend(ended.context("a client's task").flatten().err());
+            errors.extend(ended.context("a client's task").flatten().err());
         }
-        (self.history, complaints)
+        (self.history, errors)
     }
 }
 
-enum Written {
-    Yes,
-    No,
+enum WriteOutcome {
+    Applied,
+    NotApplied,
     Unknown,
 }
 
@@ -158,9 +158,9 @@ impl Client {
         let members = self.pool.members();
         let member = members.first().context("no node")?;
         let (id, socket) = (member.id, member.admin_socket());
-        let (status, answer) = self.get(id, socket.clone()).await?;
-        ensure!(status == StatusCode::OK, "settings: {status} {answer}");
-        self.settings = answer["settings"].clone();
+        let (status, response) = self.get(id, socket.clone()).await?;
+        ensure!(status == StatusCode::OK, "settings: {status} {response}");
+        self.settings = response["settings"].clone();
         // An election can reject a write or leave its outcome unknown.
         let deadline = Instant::now() + HEALING_DEADLINE;
         let mut ticks = tokio::time::interval(FIRST_WRITE_INTERVAL);
@@ -191,10 +191,10 @@ impl Client {
         let url = "http://localhost/admin/v1/settings";
         let sent = self.http(id, socket)?.post(url).json(&request).send().await;
         let action = Action::Write(value);
-        match meaning_of(sent).await? {
-            Written::Yes => self.history.done(self.id, call_time, action),
-            Written::Unknown => self.history.unknown(self.id, call_time, action),
-            Written::No => {}
+        match write_outcome(sent).await? {
+            WriteOutcome::Applied => self.history.record_completed(self.id, call_time, action),
+            WriteOutcome::Unknown => self.history.record_unknown(self.id, call_time, action),
+            WriteOutcome::NotApplied => {}
         }
         Ok(())
     }
@@ -202,22 +202,22 @@ impl Client {
     async fn read(&mut self, id: u64, socket: PathBuf) -> Result<()> {
         let call_time = self.history.now();
         // A failed read carries no information.
-        let Ok((StatusCode::OK, answer)) = self.get(id, socket).await else {
+        let Ok((StatusCode::OK, response)) = self.get(id, socket).await else {
             return Ok(());
         };
-        if answer["is_current"] == json!(true) {
-            let value = answer["settings"]["payout_payees_max"].as_u64();
-            let value = value.with_context(|| format!("no register in {answer}"))?;
+        if response["is_current"] == json!(true) {
+            let value = response["settings"]["payout_payees_max"].as_u64();
+            let value = value.with_context(|| format!("no register in {response}"))?;
             let action = Action::Read(u32::try_from(value)?);
-            self.history.done(self.id, call_time, action);
+            self.history.record_completed(self.id, call_time, action);
         }
         Ok(())
     }
 
     async fn get(&mut self, id: u64, socket: PathBuf) -> Result<(StatusCode, Value)> {
         let url = "http://localhost/admin/v1/settings";
-        let answer = self.http(id, socket)?.get(url).send().await?;
-        Ok((answer.status(), answer.json().await?))
+        let response = self.http(id, socket)?.get(url).send().await?;
+        Ok((response.status(), response.json().await?))
     }
 
     fn http(&mut self, id: u64, socket: PathBuf) -> Result<reqwest::Client> {
@@ -226,7 +226,7 @@ impl Client {
         }
         let client = reqwest::Client::builder()
             .unix_socket(socket)
-            .timeout(ANSWER_TIMEOUT)
+            .timeout(RESPONSE_TIMEOUT)
             // A pooled connection may lead to a process that has exited.
             .pool_max_idle_per_host(0)
             .build()?;
@@ -235,21 +235,23 @@ impl Client {
     }
 }
 
-async fn meaning_of(sent: reqwest::Result<reqwest::Response>) -> Result<Written> {
-    let answer = match sent {
-        Ok(answer) => answer,
-        Err(error) if error.is_connect() => return Ok(Written::No),
-        Err(_) => return Ok(Written::Unknown),
+async fn write_outcome(sent: reqwest::Result<reqwest::Response>) -> Result<WriteOutcome> {
+    let response = match sent {
+        Ok(response) => response,
+        Err(error) if error.is_connect() => return Ok(WriteOutcome::NotApplied),
+        Err(_) => return Ok(WriteOutcome::Unknown),
     };
-    let status = answer.status();
-    let text = answer.text().await.unwrap_or_default();
+    let status = response.status();
+    let text = response.text().await.unwrap_or_default();
     match status {
-        StatusCode::OK => Ok(Written::Yes),
+        StatusCode::OK => Ok(WriteOutcome::Applied),
         // "Not accepted" or "busy": the write is not in the log and never will be.
-        StatusCode::SERVICE_UNAVAILABLE => Ok(Written::No),
+        StatusCode::SERVICE_UNAVAILABLE => Ok(WriteOutcome::NotApplied),
         // Another write came between the node's read and its proposal.
-        StatusCode::CONFLICT => Ok(Written::No),
-        StatusCode::GATEWAY_TIMEOUT | StatusCode::INTERNAL_SERVER_ERROR => Ok(Written::Unknown),
+        StatusCode::CONFLICT => Ok(WriteOutcome::NotApplied),
+        StatusCode::GATEWAY_TIMEOUT | StatusCode::INTERNAL_SERVER_ERROR => {
+            Ok(WriteOutcome::Unknown)
+        }
         _ => anyhow::bail!("a change of settings was answered with {status}: {text}"),
     }
 }

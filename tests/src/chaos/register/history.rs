@@ -38,7 +38,7 @@ impl Model for Register {
 
 /// Result of the linearizability check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Linearizability {
     Linearizable,
     /// The history is not linearizable. Contains the formatted history.
     Violated(String),
@@ -66,12 +66,12 @@ impl History {
     }
 
     /// Records an operation that started at `call_time` and has completed by now.
-    pub fn done(&self, client_id: u32, call_time: i64, action: Action) {
+    pub fn record_completed(&self, client_id: u32, call_time: i64, action: Action) {
         self.push(client_id, call_time, self.now(), action);
     }
 
     /// Records an operation that may take effect at any time after `call_time`, or never.
-    pub fn unknown(&self, client_id: u32, call_time: i64, action: Action) {
+    pub fn record_unknown(&self, client_id: u32, call_time: i64, action: Action) {
         self.push(client_id, call_time, i64::MAX, action);
     }
 
@@ -100,16 +100,16 @@ impl History {
 
     /// Checks the history for linearizability. This can be slow, so do not call it on an async
     /// runtime thread.
-    pub fn check(&self) -> Verdict {
+    pub fn check(&self) -> Linearizability {
         let operations = self.lock().clone();
         match check_operations_timeout(&operations, CHECK_TIMEOUT) {
-            CheckResult::Ok => Verdict::Linearizable,
-            CheckResult::Illegal => Verdict::Violated(self.in_words()),
-            CheckResult::Unknown => Verdict::Undecided,
+            CheckResult::Ok => Linearizability::Linearizable,
+            CheckResult::Illegal => Linearizability::Violated(self.render()),
+            CheckResult::Unknown => Linearizability::Undecided,
         }
     }
 
-    fn in_words(&self) -> String {
+    fn render(&self) -> String {
         let mut operations = self.lock().clone();
         operations.sort_by_key(|operation| operation.call_time);
         let seconds = |time: i64| match time {
@@ -142,17 +142,17 @@ mod tests {
     }
 
     #[test]
-    fn a_read_of_an_overwritten_value_is_a_violation() {
+    fn stale_read_is_a_violation() {
         let stale =
             history(&[(0, 1, Action::Write(1)), (2, 3, Action::Write(2)), (4, 5, Action::Read(1))]);
-        assert!(matches!(stale.check(), Verdict::Violated(_)));
+        assert!(matches!(stale.check(), Linearizability::Violated(_)));
         let current =
             history(&[(0, 1, Action::Write(1)), (2, 5, Action::Write(2)), (4, 5, Action::Read(1))]);
-        assert_eq!(current.check(), Verdict::Linearizable);
+        assert_eq!(current.check(), Linearizability::Linearizable);
     }
 
     #[test]
-    fn a_write_with_an_unknown_end_may_take_effect_late_or_never_but_not_twice() {
+    fn unknown_write_may_apply_late_or_never_but_not_twice() {
         let open = (2, i64::MAX, Action::Write(2));
         let late = history(&[
             (0, 1, Action::Write(1)),
@@ -160,9 +160,9 @@ mod tests {
             (4, 5, Action::Read(1)),
             (6, 7, Action::Read(2)),
         ]);
-        assert_eq!(late.check(), Verdict::Linearizable);
+        assert_eq!(late.check(), Linearizability::Linearizable);
         let never = history(&[(0, 1, Action::Write(1)), open, (4, 5, Action::Read(1))]);
-        assert_eq!(never.check(), Verdict::Linearizable);
+        assert_eq!(never.check(), Linearizability::Linearizable);
         let twice = history(&[
             (0, 1, Action::Write(1)),
             open,
@@ -170,17 +170,17 @@ mod tests {
             (6, 7, Action::Write(3)),
             (8, 9, Action::Read(2)),
         ]);
-        assert!(matches!(twice.check(), Verdict::Violated(_)));
+        assert!(matches!(twice.check(), Linearizability::Violated(_)));
     }
 
     #[test]
-    fn a_value_that_nobody_wrote_is_a_violation() {
+    fn read_of_unwritten_value_is_a_violation() {
         let invented = history(&[(0, 1, Action::Write(1)), (2, 3, Action::Read(9))]);
-        assert!(matches!(invented.check(), Verdict::Violated(_)));
+        assert!(matches!(invented.check(), Linearizability::Violated(_)));
     }
 
     #[test]
-    fn hundreds_of_operations_with_many_unknown_ends_are_decided_soon() {
+    fn long_history_with_unknown_writes_is_checked_in_time() {
         let history = History::default();
         let mut time = 0;
         for value in 0..200_u32 {
@@ -193,6 +193,6 @@ mod tests {
             history.push(2, time + 6, time + 8, Action::Read(last));
         }
         assert_eq!(history.counts(), (200, 200, 25));
-        assert_eq!(history.check(), Verdict::Linearizable);
+        assert_eq!(history.check(), Linearizability::Linearizable);
     }
 }

@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::upgrade::tell_with;
+use raftpool_tests::upgrade::run_cli_with;
 use raftpool_tests::wait;
 use tokio::sync::Mutex;
 
@@ -112,7 +112,7 @@ impl Recorder {
             let consensus = consensus.clone();
             async move {
                 // One at a time, so that the recorded order is the order of processing.
-                let _turn = match CONSENSUS.contains(&call.method.as_str()) {
+                let _guard = match CONSENSUS.contains(&call.method.as_str()) {
                     true => Some(consensus.lock().await),
                     false => None,
                 };
@@ -132,7 +132,7 @@ impl Recorder {
     async fn run(&self, node: &Node, command: &str) -> Result<String> {
         wait::until(command, DEADLINE, || async {
             let config = node.process.config_file();
-            match tell_with(&self.program, command, &config) {
+            match run_cli_with(&self.program, command, &config) {
                 // The exit code reflects the cluster's health, and most nodes have no daemon.
                 Err(error) if command == "cluster status" => Ok(Some(error.to_string())),
                 printed => printed.map(Some),
@@ -153,11 +153,11 @@ impl Recorder {
         self.run(node, "pool apply --yes").await?;
         submit(&mut paid, 2).await?;
         unpaid.submit_fresh(1).await?;
-        unpaid.read_answers().await?;
-        holds(&unpaid.refused.concat(), "scheme solo is not offered")?;
+        unpaid.read_responses().await?;
+        ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
         let revoke = format!("token revoke {} 00112233445566ff", MINERS[0]);
-        let rejection = tell_with(&self.program, &revoke, &config).err();
-        holds(&rejection.context("revoked")?.to_string(), "has no token")?;
+        let rejection = run_cli_with(&self.program, &revoke, &config).err();
+        ensure_contains(&rejection.context("revoked")?.to_string(), "has no token")?;
         let pause = format!("payout pause --reason={PAUSE_REASON}");
         self.run(node, &pause).await?;
         self.run(node, "cluster status").await?;
@@ -199,8 +199,8 @@ async fn connect(node: &Node, worker: &str, password: &str) -> Result<ScriptedMi
 async fn submit(miner: &mut ScriptedMiner, count: u64) -> Result<()> {
     for _ in 0..count {
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
     }
-    ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+    ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     Ok(())
 }

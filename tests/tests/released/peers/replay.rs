@@ -53,10 +53,10 @@ impl RecordedPeers {
     }
 
     fn respond(&self, call: &Call) -> Result<Encoded> {
-        let is_like = |exchange: &&Exchange| {
+        let is_same_rpc = |exchange: &&Exchange| {
             exchange.call.to == call.to && exchange.call.method == call.method
         };
-        let mut all = self.exchanges.iter().filter(is_like);
+        let mut all = self.exchanges.iter().filter(is_same_rpc);
         let found = match call.method.as_str() {
             "Vote" => all.find(|exchange| exchange.call.from == call.from),
             "AppendEntries" => all.find(|exchange| {
@@ -65,7 +65,7 @@ impl RecordedPeers {
             }),
             "Status" => {
                 let past = &self.exchanges[..self.position.load(Ordering::SeqCst)];
-                past.iter().rfind(is_like).or_else(|| all.next())
+                past.iter().rfind(is_same_rpc).or_else(|| all.next())
             }
             "Ask" => {
                 let request = bytes(&call.decode(&self.schema)?, "request")?;
@@ -128,7 +128,7 @@ impl Replay {
     pub async fn replay(&self, position: usize) -> Result<(DynamicMessage, DynamicMessage)> {
         self.peers.position.fetch_max(position, Ordering::SeqCst);
         let exchange = &self.peers.exchanges[position];
-        let response = self.send(&self.readdress(&exchange.call)?).await?;
+        let response = self.send(&self.rewrite_addresses(&exchange.call)?).await?;
         Ok((exchange.decode_response(&self.peers.schema)?, response))
     }
 
@@ -172,7 +172,7 @@ impl Replay {
 
     /// Rewrites the addresses in membership entries, because the recorded ports may now belong to
     /// other processes.
-    fn readdress(&self, call: &Call) -> Result<Call> {
+    fn rewrite_addresses(&self, call: &Call) -> Result<Call> {
         if call.method != "AppendEntries" {
             return Ok(call.clone());
         }

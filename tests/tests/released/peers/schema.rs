@@ -27,7 +27,7 @@ pub struct Schema(DescriptorPool);
 
 impl Schema {
     pub fn of(release: Release) -> Result<Self> {
-        let bytes = match release.is_to_be_recorded(FIXTURE) {
+        let bytes = match release.needs_recording(FIXTURE) {
             true => record(release)?,
             false => release.read_fixture(FIXTURE)?,
         };
@@ -110,15 +110,16 @@ pub fn mismatch(expected: &DynamicMessage, actual: &DynamicMessage) -> String {
 
 /// Returns whether decoding skipped a field, at any depth.
 pub fn has_unknown_fields(message: &DynamicMessage) -> bool {
-    fn is_in(value: &Value) -> bool {
+    fn has_unknown(value: &Value) -> bool {
         match value {
             Value::Message(message) => has_unknown_fields(message),
-            Value::List(values) => values.iter().any(is_in),
-            Value::Map(values) => values.values().any(is_in),
+            Value::List(values) => values.iter().any(has_unknown),
+            Value::Map(values) => values.values().any(has_unknown),
             _ => false,
         }
     }
-    message.unknown_fields().next().is_some() || message.fields().any(|(_, value)| is_in(value))
+    message.unknown_fields().next().is_some()
+        || message.fields().any(|(_, value)| has_unknown(value))
 }
 
 /// Returns the name of an enum field's value.

@@ -14,11 +14,11 @@ use raftpool_store::Fault;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::scene::{DEADLINE, Scene, until};
+use super::fixture::{DEADLINE, TestCluster, wait_until};
 use crate::network::snapshot;
 
 /// Much longer than an unblocked response takes.
-const UNANSWERED_FOR: Duration = Duration::from_secs(1);
+const NO_RESPONSE_WAIT: Duration = Duration::from_secs(1);
 
 /// A disk whose `fsync` blocks while the lock is held.
 #[derive(Default)]
@@ -32,28 +32,28 @@ impl Fault for SlowDisk {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_skipped_snapshot_is_acknowledged_only_when_the_log_it_covers_is_durable() {
-    let mut scene = Scene::of_one().await;
+async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {
+    let mut fixture = TestCluster::single_node().await;
     let disk = Arc::new(SlowDisk::default());
-    scene.start_on(2, Vec::new(), Some(disk.clone())).await;
-    let (leader, learner) = (scene.nodes[&1].clone(), scene.nodes[&2].clone());
-    let address = scene.address(2);
+    fixture.start_on(2, Vec::new(), Some(disk.clone())).await;
+    let (leader, learner) = (fixture.nodes[&1].clone(), fixture.nodes[&2].clone());
+    let address = fixture.address(2);
     leader.add_learner(2, &address).await.unwrap();
     let metrics = || leader.raft.metrics().borrow_watched().clone();
     let is_current = async || {
         let metrics = metrics();
         metrics.replication.unwrap()[&2] == metrics.last_applied
     };
-    until("the learner has caught up", is_current).await;
+    wait_until("the learner has caught up", is_current).await;
 
     let stalled = disk.0.lock().await;
     let command = compose("test", 1, change_settings(sample_settings()));
     let index = leader.propose(command).await.unwrap().index;
     let has_entry = async || learner.raft.metrics().borrow_watched().last_log_index >= Some(index);
-    until("the learner has the entry in memory", has_entry).await;
+    wait_until("the learner has the entry in memory", has_entry).await;
     leader.raft.trigger().snapshot().await.unwrap();
     let is_covered = async || metrics().snapshot.map(|last| last.index()) >= Some(index);
-    until("a snapshot covers the entry", is_covered).await;
+    wait_until("a snapshot covers the entry", is_covered).await;
     let files = leader.raft.get_snapshot().await.unwrap().unwrap();
 
     // The learner is notified that the entry is committed while its own fsync is still running.
@@ -69,9 +69,9 @@ async fn a_skipped_snapshot_is_acknowledged_only_when_the_log_it_covers_is_durab
     let channels = leader.channels.as_ref().unwrap();
     let sent = snapshot::send(channels, (2, &address), &vote, files.snapshot, 1 << 30);
     let mut sent = pin!(sent);
-    let early = timeout(UNANSWERED_FOR, &mut sent).await;
+    let early = timeout(NO_RESPONSE_WAIT, &mut sent).await;
     drop(stalled);
     assert!(early.is_err(), "acknowledged before the fsync: {early:?}");
     assert_eq!(timeout(DEADLINE, sent).await.unwrap().unwrap(), vote);
-    scene.shutdown().await;
+    fixture.shutdown().await;
 }

@@ -10,8 +10,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::Filler;
-use crate::backup::contents::{Attachment, BackupFile, is_plain, location_of};
-use crate::backup::recorded::Recorded;
+use crate::backup::contents::{Attachment, BackupFile, is_valid_segment, location_of};
+use crate::backup::recorded::RecordedFile;
 use crate::error::StoreError;
 use crate::files;
 
@@ -24,10 +24,10 @@ pub(in crate::backup) struct Attached {
 }
 
 /// The files that belong in the backup, by name.
-pub(super) type Plan = BTreeMap<String, Wanted>;
+pub(super) type Plan = BTreeMap<String, PlannedFile>;
 
 #[derive(Default)]
-pub(super) struct Wanted {
+pub(super) struct PlannedFile {
     /// Size and hash according to the ledger, or else the previous backup.
     expected: Option<BackupFile>,
     pub(super) size_bytes: u64,
@@ -37,7 +37,7 @@ pub(super) struct Wanted {
     is_in_target: bool,
 }
 
-impl Wanted {
+impl PlannedFile {
     fn of(file: BackupFile) -> Self {
         Self { size_bytes: file.size_bytes, expected: Some(file), ..Self::default() }
     }
@@ -48,12 +48,12 @@ impl Filler<'_> {
     pub(super) fn plan(
         &self,
         attachments: &[Attachment],
-        recorded: BTreeMap<String, Recorded>,
+        recorded: BTreeMap<String, RecordedFile>,
     ) -> Plan {
         let mut plan = Plan::new();
-        for (name, Recorded { file, is_needed }) in recorded {
-            let wanted = Wanted { is_recorded: true, is_needed, ..Wanted::of(file) };
-            plan.insert(name, wanted);
+        for (name, RecordedFile { file, is_needed }) in recorded {
+            let planned = PlannedFile { is_recorded: true, is_needed, ..PlannedFile::of(file) };
+            plan.insert(name, planned);
         }
         let mut found = Vec::new();
         for attachment in attachments.iter().filter(|it| it.directory.exists()) {
@@ -63,17 +63,17 @@ impl Filler<'_> {
             }
         }
         for (name, is_file) in found {
-            if let Some(wanted) = plan.get_mut(&name) {
-                wanted.is_on_node = true;
+            if let Some(planned) = plan.get_mut(&name) {
+                planned.is_on_node = true;
             } else if is_file && let Some(path) = location_of(attachments, &name) {
                 // The files are immutable, so a name that was backed up keeps its first content.
-                let wanted = Wanted {
+                let planned = PlannedFile {
                     expected: self.attached_before.get(&name).cloned(),
                     size_bytes: fs::metadata(path).map_or(0, |it| it.len()),
                     is_on_node: true,
-                    ..Wanted::default()
+                    ..PlannedFile::default()
                 };
-                plan.insert(name, wanted);
+                plan.insert(name, planned);
             }
         }
         self.plan_lost(&mut plan);
@@ -89,11 +89,11 @@ impl Filler<'_> {
             return;
         }
         let stem = |name: &str| Path::new(name).with_extension("");
-        let on_node = plan.iter().filter(|(_, wanted)| wanted.is_on_node);
+        let on_node = plan.iter().filter(|(_, planned)| planned.is_on_node);
         let present: BTreeSet<PathBuf> = on_node.map(|(name, _)| stem(name)).collect();
         for file in absent {
             if !present.contains(&stem(&file.name)) {
-                plan.insert(file.name.clone(), Wanted::of(file.clone()));
+                plan.insert(file.name.clone(), PlannedFile::of(file.clone()));
             }
         }
     }
@@ -107,28 +107,28 @@ impl Filler<'_> {
     ) -> Result<Attached, StoreError> {
         let mut changed = self.remove_unplanned(attachments, &mut plan)?;
         let mut attached = Attached::default();
-        for (name, wanted) in plan {
+        for (name, planned) in plan {
             let path = self.target.join(&name);
-            let is_kept = match &wanted.expected {
-                Some(file) if wanted.is_in_target => self.checks.verify(&path, file).is_ok(),
+            let is_kept = match &planned.expected {
+                Some(file) if planned.is_in_target => self.checks.verify(&path, file).is_ok(),
                 _ => false,
             };
-            advance(wanted.size_bytes);
+            advance(planned.size_bytes);
             if is_kept {
-                attached.files.extend(wanted.expected);
+                attached.files.extend(planned.expected);
                 continue;
             }
             // Other backups share the file, so it must not be overwritten in place.
-            if wanted.is_in_target {
+            if planned.is_in_target {
                 fs::remove_file(&path).map_err(StoreError::file("remove", &path))?;
             }
             files::create_directory_unsynced(path.parent().unwrap_or(self.target))?;
             let source = location_of(attachments, &name);
-            if let Some(file) = self.attach(&name, &wanted, source.as_deref())? {
+            if let Some(file) = self.attach(&name, &planned, source.as_deref())? {
                 attached.files.push(file);
-            } else if wanted.is_recorded && (wanted.is_needed || wanted.is_on_node) {
+            } else if planned.is_recorded && (planned.is_needed || planned.is_on_node) {
                 tracing::warn!(file = name, "the backup lacks an archive file");
-                attached.missing.extend(wanted.expected);
+                attached.missing.extend(planned.expected);
             }
             changed.push(name);
         }
@@ -155,8 +155,8 @@ impl Filler<'_> {
             }
         }
         for (name, is_file) in found {
-            if is_file && let Some(wanted) = plan.get_mut(&name) {
-                wanted.is_in_target = true;
+            if is_file && let Some(planned) = plan.get_mut(&name) {
+                planned.is_in_target = true;
             } else {
                 let path = self.target.join(&name);
                 fs::remove_file(&path).map_err(StoreError::file("remove", &path))?;
@@ -171,17 +171,17 @@ impl Filler<'_> {
     fn attach(
         &mut self,
         name: &str,
-        wanted: &Wanted,
+        planned: &PlannedFile,
         source: Option<&Path>,
     ) -> Result<Option<BackupFile>, StoreError> {
         let path = self.target.join(name);
-        let file = if let Some(file) = &wanted.expected
+        let file = if let Some(file) = &planned.expected
             && let Some(earlier) = self.find_intact(file)
         {
             files::link_or_copy(&earlier, &path)?;
             file.clone()
         } else if let Some(source) = source
-            && let Some(file) = read_source(name, source, wanted)
+            && let Some(file) = read_source(name, source, planned)
         {
             files::copy(source, &path)?;
             file
@@ -216,13 +216,13 @@ impl Filler<'_> {
 }
 
 /// Hashes the node's file. Returns `None` if it is unreadable or differs from the ledger's record.
-fn read_source(name: &str, source: &Path, wanted: &Wanted) -> Option<BackupFile> {
+fn read_source(name: &str, source: &Path, planned: &PlannedFile) -> Option<BackupFile> {
     match BackupFile::read(name, source) {
-        Ok(file) if !wanted.is_recorded || wanted.expected.as_ref() == Some(&file) => {
+        Ok(file) if !planned.is_recorded || planned.expected.as_ref() == Some(&file) => {
             return Some(file);
         }
         Ok(_) => tracing::warn!(file = name, "the node's copy does not match the ledger"),
-        Err(error) if wanted.is_on_node => {
+        Err(error) if planned.is_on_node => {
             tracing::warn!(error = error.chain(), "cannot read a file to back up");
         }
         Err(_) => {}
@@ -241,7 +241,7 @@ fn walk(name: &str, directory: &Path, found: &mut Vec<(String, bool)>) -> io::Re
         let name = format!("{name}/{part}");
         if !kind.is_dir() {
             found.push((name, kind.is_file()));
-        } else if is_plain(&part) {
+        } else if is_valid_segment(&part) {
             walk(&name, &entry.path(), found)?;
         }
     }

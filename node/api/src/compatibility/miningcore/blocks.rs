@@ -12,8 +12,8 @@ use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number};
 use crate::dto::block::amount_of;
-use crate::dto::names::BlockState;
-use crate::facts::NodeFacts;
+use crate::dto::enums::BlockState;
+use crate::node_info::NodeInfo;
 use crate::number::blocks_of_work;
 
 const STATES: [(&str, BlockState); 3] = [
@@ -30,7 +30,7 @@ struct Context<'a> {
     pool_id: &'a str,
     currency: Currency,
     explorer_url: Option<&'a str>,
-    node: NodeFacts,
+    node: NodeInfo,
 }
 
 pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
@@ -44,7 +44,7 @@ pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
             node,
         };
         let finder = match request.scope(view)? {
-            Scope::Nobody => return Ok(pager.finish()),
+            Scope::Unknown => return Ok(pager.finish()),
             Scope::Pool if states.is_empty() => return all_blocks(view, &context, pager),
             Scope::Pool => None,
             Scope::Miner(address) => Some(address),

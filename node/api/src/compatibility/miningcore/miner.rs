@@ -32,7 +32,7 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
     read(&app, move |view, now_ms| {
         let miner = match request.scope(view)? {
             Scope::Miner(address) => view.miner(address)?,
-            Scope::Pool | Scope::Nobody => None,
+            Scope::Pool | Scope::Unknown => None,
         };
         let Some(miner) = miner else {
             return Ok(json!({
@@ -41,7 +41,7 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
             }));
         };
         let address = miner.address.as_str();
-        let workers = fastest_first(view, address)?;
+        let workers = workers_by_hashrate(view, address)?;
         let (last_payment, today_atomic) = recent_payments(view, address, now_ms)?;
         let explorer = about.explorer_transaction_url.as_deref();
         let last_link = |last: &Payment| link(explorer, "{hash}", &last.transaction.to_string());
@@ -69,7 +69,7 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
             return Ok(json!([]));
         };
         let chart = Chart { step, range_ms, now_ms };
-        samples(view, address, &fastest_first(view, address)?, chart)
+        samples(view, address, &workers_by_hashrate(view, address)?, chart)
     })
     .await
 }
@@ -79,7 +79,7 @@ pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(None);
         };
-        let threshold = coins(request.currency, view.terms(address)?.threshold_atomic);
+        let threshold = coins(request.currency, view.miner_settings(address)?.threshold_atomic);
         Ok(Some(json!({ "paymentThreshold": threshold })))
     });
     respond(found.await?.or_not_found(|| "no settings for this address".into())?)
@@ -87,7 +87,10 @@ pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
 
 /// Returns all of a miner's workers, highest hashrate first. The ledger limits the number of
 /// workers per miner.
-fn fastest_first(view: &LedgerView<'_>, address: &str) -> Result<Vec<view::Worker>, StateError> {
+fn workers_by_hashrate(
+    view: &LedgerView<'_>,
+    address: &str,
+) -> Result<Vec<view::Worker>, StateError> {
     let mut workers = view.workers(address, None, usize::MAX)?;
     workers.sort_by_key(|worker| Reverse((worker.hashrate, worker.last_share_ms)));
     Ok(workers)

@@ -13,7 +13,7 @@ use crate::compatibility::history::{Payment, scan_payments};
 use crate::compatibility::overview::read;
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, signed_coins};
-use crate::facts::About;
+use crate::node_info::PoolMetadata;
 
 /// A request stops scanning payouts after this many transfers; each costs a privacy lookup.
 const TRANSFERS_SCANNED_MAX: usize = 10_000;
@@ -25,7 +25,7 @@ pub(super) async fn payments(Routed(app, request): Routed) -> Reply {
     let (mut pager, about) = (request.pager()?, app.about.clone());
     read(&app, move |view, _| {
         let miner = match request.scope(view)? {
-            Scope::Nobody => return Ok(pager.finish()),
+            Scope::Unknown => return Ok(pager.finish()),
             Scope::Pool => None,
             Scope::Miner(address) => Some(address),
         };
@@ -98,7 +98,7 @@ pub(super) async fn balance_changes(Routed(app, request): Routed) -> Reply {
 }
 
 fn payment_row(
-    about: &About,
+    about: &PoolMetadata,
     currency: Currency,
     payment: &Payment,
     address: &str,

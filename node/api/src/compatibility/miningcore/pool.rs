@@ -10,27 +10,27 @@ use serde_json::{Map, Value, json};
 use super::pools::Pools;
 use super::request::{PAGE_SIZE_DEFAULT, Routed};
 use crate::app::App;
-use crate::census::Counted;
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::scan_blocks;
 use crate::compatibility::overview::{Overview, overview_value, read};
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::cluster::ClusterStatus;
-use crate::dto::names::{Encryption, Protocol};
-use crate::facts::About;
+use crate::dto::enums::{Encryption, Protocol};
+use crate::miner_stats::MinerStats;
+use crate::node_info::PoolMetadata;
 use crate::problem::Problem;
 use crate::reading::At;
 
 /// Each coin is read separately; the response has the index of the first read, which is the lowest.
 pub(super) async fn pools(State(pools): State<Pools>) -> Reply {
-    let (mut moment, mut described) = (None, Vec::new());
+    let (mut first_read, mut described) = (None, Vec::new());
     for pool in pools.all().await {
         let read = describe(&pool.app, pool.id).await?;
-        moment.get_or_insert((read.index, read.ledger_time_ms));
+        first_read.get_or_insert((read.index, read.ledger_time_ms));
         described.push(read.value);
     }
-    let (index, ledger_time_ms) = moment.unwrap_or_default();
+    let (index, ledger_time_ms) = first_read.unwrap_or_default();
     respond(At { index, ledger_time_ms, value: json!({ "pools": described }) })
 }
 
@@ -49,7 +49,7 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
         let stats = samples.iter().map(|sample| {
             json!({
                 "poolHashrate": sample.hashrate,
-                "validSharesPerSecond": integer(sample.shares_per_second),
+                "validSharesPerSecond": round_rate(sample.shares_per_second),
                 "created": iso_time(sample.start_ms),
             })
         });
@@ -60,9 +60,9 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
 
 pub(super) async fn miners(Routed(app, request): Routed) -> Reply {
     let pager = request.pager()?;
-    let census = app.census.take(&app.reader, app.offline_after()).await?;
+    let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
     read(&app, move |view, now_ms| {
-        top_miners(view, &census.value, pager.offset(), pager.size(), now_ms)
+        top_miners(view, &miner_stats.value, pager.offset(), pager.size(), now_ms)
     })
     .await
 }
@@ -85,12 +85,12 @@ async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
             "address": address,
             "addressInfoLink": address.and_then(|address| link(explorer, "{address}", address)),
             "poolStats": {
-                "connectedMiners": overview.census.active.miners,
+                "connectedMiners": overview.miner_stats.active.miners,
                 "poolHashrate": pool.hashrate,
-                "sharesPerSecond": integer(shares_per_second),
+                "sharesPerSecond": round_rate(shares_per_second),
             },
             "networkStats": network_stats(overview),
-            "topMiners": top_miners(view, overview.census, 0, PAGE_SIZE_DEFAULT, now_ms)?,
+            "topMiners": top_miners(view, overview.miner_stats, 0, PAGE_SIZE_DEFAULT, now_ms)?,
             "totalPaid": coins(overview.currency, pool.accounts.paid_atomic.0),
             "totalBlocks": pool.totals.blocks,
             "totalConfirmedBlocks": pool.totals.blocks_settled,
@@ -104,7 +104,7 @@ async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
 }
 
 /// Miningcore capitalizes only the first letter of a coin's name.
-fn describe_coin(coin: &Coin, about: &About) -> Value {
+fn describe_coin(coin: &Coin, about: &PoolMetadata) -> Value {
     let mut name = coin.name.clone();
     if let Some(first) = name.get_mut(..1) {
         first.make_ascii_uppercase();
@@ -161,14 +161,14 @@ fn network_stats(overview: &Overview<'_>) -> Value {
 
 fn top_miners(
     view: &LedgerView<'_>,
-    census: &Counted,
+    miner_stats: &MinerStats,
     offset: usize,
     size: usize,
     now_ms: u64,
 ) -> Result<Value, StateError> {
     let recent = Chart::recent(now_ms);
     let mut rows = Vec::new();
-    for (miner, hashrate) in census.by_hashrate.iter().skip(offset).take(size) {
+    for (miner, hashrate) in miner_stats.by_hashrate.iter().skip(offset).take(size) {
         // The ranking is cached, so the miner may have been hidden since it was computed.
         if !is_listed(view, &miner.address)? {
             continue;
@@ -196,6 +196,6 @@ fn last_reward_atomic(view: &LedgerView<'_>) -> Result<Option<u64>, StateError> 
 }
 
 /// Typed clients decode the pool's share rates as integers.
-fn integer(rate: f64) -> u64 {
+fn round_rate(rate: f64) -> u64 {
     rate.round() as u64
 }

@@ -7,8 +7,8 @@ use raftpool_ledger::coin::{Coin, CoinId};
 
 use crate::app::App;
 use crate::coins::Coins;
+use crate::input::shorten;
 use crate::problem::{self, Problem};
-use crate::typed::shorten;
 
 /// Handler state for all coins.
 #[derive(Clone)]

@@ -15,9 +15,9 @@ use crate::app::App;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_visible;
 use crate::dto::page::ROWS_MAX;
-use crate::parameters::places::{OfMiner, Place};
+use crate::input::shorten;
+use crate::parameters::path_params::{OfMiner, PathSpec};
 use crate::problem::{self, Problem};
-use crate::typed::shorten;
 
 /// Miningcore's default page size.
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;
@@ -43,7 +43,7 @@ pub(super) enum Scope<'a> {
     /// The path contains the address of a visible miner.
     Miner(&'a str),
     /// The path contains an address that is not in the ledger.
-    Nobody,
+    Unknown,
 }
 
 impl FromRequestParts<Pools> for Routed {
@@ -73,7 +73,7 @@ impl Request {
         Ok(match &self.address {
             None => Scope::Pool,
             Some(address) if is_visible(view, address)? => Scope::Miner(address),
-            Some(_) => Scope::Nobody,
+            Some(_) => Scope::Unknown,
         })
     }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::values::Input::{Money, Number, SomeOf, Text};
 use super::values::{Choice, SettingField, several};
-use crate::typed::trimmed;
+use crate::input::trimmed;
 
 /// `[settings.gateway]`
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -67,8 +67,8 @@ impl From<GatewaySection> for Option<Box<GatewaySettings>> {
 }
 
 impl From<Option<Box<GatewaySettings>>> for GatewaySection {
-    fn from(held: Option<Box<GatewaySettings>>) -> Self {
-        let terms = held.map_or_else(default_terms, |terms| *terms);
+    fn from(stored: Option<Box<GatewaySettings>>) -> Self {
+        let terms = stored.map_or_else(default_terms, |terms| *terms);
         let providers = terms.providers().map(Choice).collect();
         Self {
             providers,

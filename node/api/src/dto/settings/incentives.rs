@@ -9,9 +9,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{AdminSettings, Choice, SettingsError, wrong};
+use super::{AdminSettings, Choice, SettingsError, invalid_setting};
 use crate::dto::Decimal;
-use crate::typed::shorten;
+use crate::input::shorten;
 
 /// `[settings.incentives]`
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -108,7 +108,7 @@ pub struct IncentivesCost {
 /// # Errors
 ///
 /// Fails if `canonical` rejects an address, or if two addresses in a table are the same.
-pub fn spell_addresses(
+pub fn canonicalize_addresses(
     settings: &mut Settings,
     canonical: impl Fn(&str) -> Result<String, String>,
 ) -> Result<(), SettingsError> {
@@ -116,11 +116,12 @@ pub fn spell_addresses(
     let rebates = rebates.map(|it| ("incentives.address_rebates_bps", &mut it.address_rebates_bps));
     let recipients = ("fee_recipients_bps", &mut settings.fee_recipients_bps);
     for (key, table) in rebates.into_iter().chain([recipients]) {
-        for (typed, bps) in std::mem::take(table) {
-            let refused = |problem: &str| wrong(key, format!("\"{}\": {problem}", shorten(&typed)));
-            let address = canonical(&typed).map_err(|problem| refused(&problem))?;
+        for (input, bps) in std::mem::take(table) {
+            let invalid =
+                |problem: &str| invalid_setting(key, format!("\"{}\": {problem}", shorten(&input)));
+            let address = canonical(&input).map_err(|problem| invalid(&problem))?;
             if table.insert(address, bps).is_some() {
-                return Err(refused("duplicate address"));
+                return Err(invalid("duplicate address"));
             }
         }
     }
@@ -157,8 +158,8 @@ impl From<IncentivesSection> for Option<Box<Incentives>> {
 }
 
 impl From<Option<Box<Incentives>>> for IncentivesSection {
-    fn from(held: Option<Box<Incentives>>) -> Self {
-        let rules = *held.unwrap_or_default();
+    fn from(stored: Option<Box<Incentives>>) -> Self {
+        let rules = *stored.unwrap_or_default();
         let tiers = rules.tiers.into_iter().map(|tier| TierSection {
             hashrate_min: tier.hashrate_min,
             days_min: tier.days_min,
@@ -186,8 +187,9 @@ impl From<Cost> for IncentivesCost {
             fees_atomic: cost.fees_atomic.into(),
             rebates_atomic: cost.rebates_atomic.into(),
             commissions_atomic: cost.commissions_atomic.into(),
-            pot_atomic: cost.pot_atomic.into(),
-            total_atomic: (cost.rebates_atomic + cost.commissions_atomic + cost.pot_atomic).into(),
+            pot_atomic: cost.bonus_pool_atomic.into(),
+            total_atomic: (cost.rebates_atomic + cost.commissions_atomic + cost.bonus_pool_atomic)
+                .into(),
             at_most_atomic: cost.at_most_atomic.into(),
             miners: cost.miners,
             miners_with_rebate: cost.miners_with_rebate,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::{NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings};
-use raftpool_ledger::settings::{offer, offered};
+use raftpool_ledger::settings::{offered, set_offered_schemes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +78,7 @@ macro_rules! settings {
                     $($($key: self.$key.into(),)+)+
                     ..Settings::default()
                 };
-                offer(&mut held, &Vec::from_iter(self.schemes.iter().map(|scheme| scheme.0)));
+                set_offered_schemes(&mut held, &Vec::from_iter(self.schemes.iter().map(|scheme| scheme.0)));
                 held
             }
         }

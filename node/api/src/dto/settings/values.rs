@@ -6,8 +6,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use utoipa::ToSchema;
 
-use crate::dto::word::Words;
-use crate::typed::{shorten, trimmed};
+use crate::dto::open_enum::ApiEnum;
+use crate::input::{shorten, trimmed};
 
 /// A field of the settings form in the admin panel.
 #[derive(Debug, Serialize, ToSchema)]
@@ -42,16 +42,17 @@ pub(super) enum Input {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Choice<T>(pub T);
 
-impl<T: Words> Choice<T> {
+impl<T: ApiEnum> Choice<T> {
     /// Parses a value by name.
     ///
     /// # Errors
     ///
     /// Returns a message that lists the valid names.
-    pub fn named(text: &str) -> Result<Self, String> {
-        let named = T::all().find(|one| one.word().eq_ignore_ascii_case(trimmed(text)));
-        named.map(Self).ok_or_else(|| {
-            let mut known: Vec<_> = T::all().map(T::word).collect();
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let parse =
+            T::all().find(|variant| variant.wire_name().eq_ignore_ascii_case(trimmed(text)));
+        parse.map(Self).ok_or_else(|| {
+            let mut known: Vec<_> = T::all().map(T::wire_name).collect();
             let last = known.pop().unwrap_or_default();
             let (text, known) = (shorten(text), known.join(", "));
             format!("invalid value \"{text}\": expected {known} or {last}")
@@ -60,8 +61,8 @@ impl<T: Words> Choice<T> {
 }
 
 impl<T: TryFrom<i32> + Default> From<i32> for Choice<T> {
-    fn from(held: i32) -> Self {
-        Self(T::try_from(held).unwrap_or_default())
+    fn from(stored: i32) -> Self {
+        Self(T::try_from(stored).unwrap_or_default())
     }
 }
 
@@ -71,41 +72,41 @@ impl<T: Into<i32>> From<Choice<T>> for i32 {
     }
 }
 
-impl<T: Words> Serialize for Choice<T> {
+impl<T: ApiEnum> Serialize for Choice<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.0.word())
+        serializer.serialize_str(self.0.wire_name())
     }
 }
 
-impl<'de, T: Words> Deserialize<'de> for Choice<T> {
+impl<'de, T: ApiEnum> Deserialize<'de> for Choice<T> {
     fn deserialize<D: Deserializer<'de>>(value: D) -> Result<Self, D::Error> {
-        Self::named(&String::deserialize(value)?).map_err(de::Error::custom)
+        Self::parse(&String::deserialize(value)?).map_err(de::Error::custom)
     }
 }
 
-impl<T: Words> JsonSchema for Choice<T> {
+impl<T: ApiEnum> JsonSchema for Choice<T> {
     fn schema_name() -> Cow<'static, str> {
         T::NAME.into()
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"enum": Vec::from_iter(T::all().map(T::word))})
+        json_schema!({"enum": Vec::from_iter(T::all().map(T::wire_name))})
     }
 }
 
 /// Deserializes choices from a list or a comma-separated string.
-pub(super) fn several<'de, D: Deserializer<'de>, T: Words>(
+pub(super) fn several<'de, D: Deserializer<'de>, T: ApiEnum>(
     value: D,
 ) -> Result<Vec<Choice<T>>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged, expecting = "expected a list of strings")]
-    enum Written {
+    enum Repr {
         Text(String),
         List(Vec<String>),
     }
-    let choices: Result<_, _> = match Written::deserialize(value)? {
-        Written::Text(text) => text.split(',').map(Choice::named).collect(),
-        Written::List(list) => list.iter().map(|text| Choice::named(text)).collect(),
+    let choices: Result<_, _> = match Repr::deserialize(value)? {
+        Repr::Text(text) => text.split(',').map(Choice::parse).collect(),
+        Repr::List(list) => list.iter().map(|text| Choice::parse(text)).collect(),
     };
     choices.map_err(de::Error::custom)
 }

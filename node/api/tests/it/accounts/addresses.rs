@@ -8,8 +8,8 @@ const SETTINGS: &str = "/api/v1/miners/xet:alice/settings";
 const OWNERSHIP: &str = "/api/v1/account/addresses/xet:alice/ownership";
 
 #[tokio::test]
-async fn any_address_with_work_is_followed_and_shown_as_the_public_sees_it() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn any_known_address_can_be_followed_and_shows_public_data() -> Result<()> {
+    let (pool, browser) = setup().await?;
     for address in ["XET:ALICE", ALICE, BOB] {
         browser.follow(address).await?;
     }
@@ -24,8 +24,8 @@ async fn any_address_with_work_is_followed_and_shown_as_the_public_sees_it() -> 
 }
 
 #[tokio::test]
-async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn only_owning_account_session_has_owner_rights() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let change = json!({"payout_threshold_atomic": "70000"});
     browser.follow(ALICE).await?;
     assert_eq!(browser.get(SETTINGS).await?.code(), "session_required");
@@ -47,8 +47,8 @@ async fn only_the_session_of_the_owning_account_does_what_owners_do() -> Result<
 }
 
 #[tokio::test]
-async fn a_signed_text_is_good_once_for_one_account_and_one_purpose() -> Result<()> {
-    let (_pool, browser) = begin().await?;
+async fn challenge_is_single_use_and_bound_to_account_and_purpose() -> Result<()> {
+    let (_pool, browser) = setup().await?;
     let for_settings = browser.post("/api/v1/miners/xet:alice/challenge", Value::Null).await?;
     for other in [
         signed(&for_settings.text("text")?),
@@ -57,18 +57,18 @@ async fn a_signed_text_is_good_once_for_one_account_and_one_purpose() -> Result<
     ] {
         assert_eq!(browser.put(OWNERSHIP, other).await?.code(), "challenge_refused");
     }
-    let good = browser.sign("own", NAME, ALICE).await?;
-    let session = browser.post("/api/v1/miners/xet:alice/session", good.clone()).await?;
+    let valid = browser.sign("own", NAME, ALICE).await?;
+    let session = browser.post("/api/v1/miners/xet:alice/session", valid.clone()).await?;
     assert_eq!(session.code(), "challenge_refused");
-    let forged = json!({"text": good["text"], "signature": "00".repeat(64)});
+    let forged = json!({"text": valid["text"], "signature": "00".repeat(64)});
     assert_eq!(browser.put(OWNERSHIP, forged).await?.code(), "signature_wrong");
-    browser.put(OWNERSHIP, good.clone()).await?.expect(204)?;
-    browser.put(OWNERSHIP, good).await?.expect(409).map(drop)
+    browser.put(OWNERSHIP, valid.clone()).await?.expect(204)?;
+    browser.put(OWNERSHIP, valid).await?.expect(409).map(drop)
 }
 
 #[tokio::test]
-async fn a_text_names_the_site_of_the_accounts_where_the_page_is_there() -> Result<()> {
-    let (_pool, browser) = begin().await?;
+async fn challenge_names_accounts_site_when_requested_from_it() -> Result<()> {
+    let (_pool, browser) = setup().await?;
     let page = browser.with("origin", "https://pool.example");
     let signed = page.sign("own", NAME, ALICE).await?;
     let text = signed["text"].as_str().context("a text")?;
@@ -77,11 +77,11 @@ async fn a_text_names_the_site_of_the_accounts_where_the_page_is_there() -> Resu
 }
 
 #[tokio::test]
-async fn a_wallet_can_sign_the_text_of_the_longest_name_at_the_longest_site() -> Result<()> {
+async fn challenge_with_longest_name_and_site_fits_wallet_limit() -> Result<()> {
     let site = format!("{}.example", "s".repeat(56));
     let origin = format!("https://{site}");
     let name = |config: &mut raftpool_api::ApiConfig| config.cors_origins = vec![origin.clone()];
-    let pool = TestPool::with_accounts().await?.beside(keys(), name, |cluster| cluster).await?;
+    let pool = TestPool::with_accounts().await?.add_node(keys(), name, |cluster| cluster).await?;
     for purpose in ["own", "reset"] {
         let browser = pool.browser().with("origin", &origin);
         let signed = browser.sign(purpose, &"n".repeat(32), ALICE).await?;

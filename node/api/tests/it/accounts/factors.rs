@@ -3,8 +3,8 @@
 use super::*;
 
 #[tokio::test]
-async fn with_an_app_the_password_alone_opens_nothing() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn password_alone_is_insufficient_with_totp() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let offer = browser.post(&path("totp"), Value::Null).await?;
     assert!(offer.text("uri")?.starts_with("otpauth://totp/Test%20pool:farm?secret="));
     let mistyped = json!({"secret": offer.text("secret")?, "code": "000000"});
@@ -13,13 +13,13 @@ async fn with_an_app_the_password_alone_opens_nothing() -> Result<()> {
 
     let phone = Phone::set_up(&pool, &browser).await?;
     let code = phone.code(&pool);
-    for (code, refusal) in [
+    for (code, error_code) in [
         ("", "second_factor_required"),
         ("000000", "login_wrong"),
         (&format!("{} {}", &code[..3], &code[3..]), ""),
         (&code, "login_wrong"),
     ] {
-        assert_eq!(log_in_with(pool.browser(), code).await?.code(), refusal, "{code}");
+        assert_eq!(log_in_with(pool.browser(), code).await?.code(), error_code, "{code}");
     }
     pool.clock.advance(totp::STEP_MS);
     let only_code = json!({"name": NAME, "password": "", "code": phone.code(&pool)});
@@ -31,21 +31,21 @@ async fn with_an_app_the_password_alone_opens_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_code_used_on_two_nodes_at_once_opens_one_session() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn code_used_on_two_nodes_at_once_opens_one_session() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let phone = Phone::set_up(&pool, &browser).await?;
     for (code, sessions) in [(&phone.code(&pool), 2), (&phone.recovery_codes[0], 3)] {
         let there = async |browser| log_in_with(browser, code).await;
         let here = async { log_in_with(pool.browser(), code).await?.expect(201) };
-        assert_eq!(overtaken(&pool, &pool.browser(), there, here).await?.code(), "login_wrong");
+        assert_eq!(race_with(&pool, &pool.browser(), there, here).await?.code(), "login_wrong");
         assert_eq!(security(&browser).await?["sessions"].as_array().map(Vec::len), Some(sessions));
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn guessed_codes_lock_the_app_on_every_node_but_not_the_recovery_codes() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn wrong_codes_lock_totp_on_all_nodes_but_not_recovery_codes() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let phone = Phone::set_up(&pool, &browser).await?;
     for _ in 0..7 {
         log_in_with(pool.browser(), "000000").await?;
@@ -58,8 +58,8 @@ async fn guessed_codes_lock_the_app_on_every_node_but_not_the_recovery_codes() -
 }
 
 #[tokio::test]
-async fn a_recovery_code_works_once_and_until_there_are_new_ones() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn recovery_code_works_once_and_until_regenerated() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let codes = Phone::set_up(&pool, &browser).await?.recovery_codes;
     log_in_with(pool.browser(), &codes[3].to_uppercase()).await?.expect(201)?;
     log_in_with(pool.browser(), &codes[3]).await?.expect(401)?;

@@ -77,51 +77,50 @@ async fn challenge(pool: &TestPool) -> Result<String> {
     pool.browser().post(&path("passkey-challenge"), Value::Null).await?.text("challenge")
 }
 
-async fn log_in(pool: &TestPool, answer: &Value) -> Result<Reply> {
+async fn log_in(pool: &TestPool, assertion: &Value) -> Result<Reply> {
     let browser = pool.browser().with("origin", ORIGIN);
-    browser.post(&path("session"), answer.clone()).await
+    browser.post(&path("session"), assertion.clone()).await
 }
 
 #[tokio::test]
-async fn a_passkey_logs_in_by_itself_on_any_node_until_it_is_removed() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn passkey_alone_logs_in_on_any_node_until_removed() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let (laptop, other) = (Authenticator::add(&browser, 1).await?, other_node(&pool).await?);
     assert_eq!(pool.browser().log_in(NAME, PASSWORD).await?.code(), "second_factor_required");
     // Without TOTP set up, no code is valid.
-    let of_nothing = totp::code(&[], totp::step_at(pool.clock.now_ms()));
-    log_in_with(pool.browser(), &of_nothing).await?.expect(401)?;
-    let answer = laptop.get(&challenge(&pool).await?, 0);
-    assert_eq!(log_in(&other, &answer).await?.expect(201)?["name"], NAME);
+    let empty_secret_code = totp::code(&[], totp::step_at(pool.clock.now_ms()));
+    log_in_with(pool.browser(), &empty_secret_code).await?.expect(401)?;
+    let assertion = laptop.get(&challenge(&pool).await?, 0);
+    assert_eq!(log_in(&other, &assertion).await?.expect(201)?["name"], NAME);
 
     let listed = security(&browser).await?;
     assert_eq!(listed["recovery_codes_left"], 10);
     let own = path(&format!("passkeys/{}", listed["passkeys"][0]["id"].as_str().context("an id")?));
     pool.clock.advance(6 * MINUTE_MS);
     assert_eq!(browser.delete(&own).await?.code(), "step_up_required");
-    let answer = laptop.get(&challenge(&pool).await?, 0);
-    browser.with("origin", ORIGIN).post(&path("step-up"), answer).await?.expect(204)?;
+    let assertion = laptop.get(&challenge(&pool).await?, 0);
+    browser.with("origin", ORIGIN).post(&path("step-up"), assertion).await?.expect(204)?;
     browser.delete(&own).await?.expect(204)?;
     log_in(&other, &laptop.get(&challenge(&pool).await?, 0)).await?.expect(401)?;
     pool.browser().log_in(NAME, PASSWORD).await?.expect(201).map(drop)
 }
 
 #[tokio::test]
-async fn an_answer_counts_once_to_a_fresh_challenge_of_the_pool_with_a_rising_counter() -> Result<()>
-{
-    let (pool, browser) = begin().await?;
+async fn assertion_needs_fresh_unused_challenge_and_rising_counter() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let laptop = Authenticator::add(&browser, 1).await?;
-    let answer = laptop.get(&challenge(&pool).await?, 0);
-    log_in(&pool, &answer).await?.expect(201)?;
-    log_in(&other_node(&pool).await?, &answer).await?.expect(401)?;
+    let assertion = laptop.get(&challenge(&pool).await?, 0);
+    log_in(&pool, &assertion).await?.expect(201)?;
+    log_in(&other_node(&pool).await?, &assertion).await?.expect(401)?;
 
-    let good = challenge(&pool).await?;
-    let made_up = format!("{:A<1$}", &good[..40], good.len());
-    assert_eq!(log_in(&pool, &laptop.get(&made_up, 0)).await?.code(), "challenge_refused");
+    let valid = challenge(&pool).await?;
+    let forged = format!("{:A<1$}", &valid[..40], valid.len());
+    assert_eq!(log_in(&pool, &laptop.get(&forged, 0)).await?.code(), "challenge_refused");
     let added =
-        browser.with("origin", ORIGIN).post(&path("passkeys"), laptop.create(&good)).await?;
+        browser.with("origin", ORIGIN).post(&path("passkeys"), laptop.create(&valid)).await?;
     assert_eq!(added.code(), "challenge_refused");
     pool.clock.advance(5 * MINUTE_MS);
-    assert_eq!(log_in(&pool, &laptop.get(&good, 0)).await?.code(), "challenge_refused");
+    assert_eq!(log_in(&pool, &laptop.get(&valid, 0)).await?.code(), "challenge_refused");
     for (count, status) in [(7, 201), (7, 401), (0, 401), (8, 201)] {
         log_in(&pool, &laptop.get(&challenge(&pool).await?, count)).await?.expect(status)?;
     }
@@ -129,14 +128,14 @@ async fn an_answer_counts_once_to_a_fresh_challenge_of_the_pool_with_a_rising_co
 }
 
 #[tokio::test]
-async fn a_passkey_opens_no_other_account() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn passkey_cannot_open_another_account() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let own = Authenticator::add(&browser, 1).await?;
     let foreign = Authenticator::add(&pool.register("shed").await?, 2).await?;
-    let mut answer = foreign.get(&challenge(&pool).await?, 0);
-    browser.with("origin", ORIGIN).post(&path("step-up"), answer.clone()).await?.expect(401)?;
-    answer["passkey"]["user_handle"] = own.user_handle.into();
-    log_in(&pool, &answer).await?.expect(401)?;
-    answer["passkey"]["id"] = text(own.key.public_key()).into();
-    log_in(&pool, &answer).await?.expect(401).map(drop)
+    let mut assertion = foreign.get(&challenge(&pool).await?, 0);
+    browser.with("origin", ORIGIN).post(&path("step-up"), assertion.clone()).await?.expect(401)?;
+    assertion["passkey"]["user_handle"] = own.user_handle.into();
+    log_in(&pool, &assertion).await?.expect(401)?;
+    assertion["passkey"]["id"] = text(own.key.public_key()).into();
+    log_in(&pool, &assertion).await?.expect(401).map(drop)
 }

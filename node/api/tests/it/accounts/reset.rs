@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::*;
-use crate::notices::confirmed;
+use crate::notifications::add_confirmed;
 use crate::support::{ALICE, BOB};
 
 const MAILBOX: &str = "farm@example.org";
@@ -17,16 +17,16 @@ async fn by_wallet(pool: &TestPool, name: &str, address: &str) -> Result<Value> 
 
 /// Requests a reset email and builds a reset request from the link in the next message sent.
 async fn by_mail(pool: &TestPool) -> Result<Value> {
-    let before = pool.courier.sent().len();
+    let before = pool.sender.sent().len();
     pool.browser().post(&path("reset-mail"), json!({"name": "Farm"})).await?.expect(202)?;
     let deadline = Instant::now() + Duration::from_secs(60);
-    while pool.courier.sent().len() == before {
+    while pool.sender.sent().len() == before {
         anyhow::ensure!(Instant::now() < deadline, "no mail was sent");
         tokio::task::yield_now().await;
     }
-    let (receiver, letter) = pool.courier.sent().swap_remove(before);
-    assert_eq!(receiver.to, MAILBOX);
-    let link = letter.link.context("a link")?;
+    let (recipient, message) = pool.sender.sent().swap_remove(before);
+    assert_eq!(recipient.to, MAILBOX);
+    let link = message.link.context("a link")?;
     let token = link.strip_prefix("https://pool.example/account/reset#");
     Ok(json!({"password": NEW_PASSWORD, "token": token.context("the configured site")?}))
 }
@@ -36,8 +36,8 @@ async fn reset(pool: &TestPool, body: &Value) -> Result<Reply> {
 }
 
 #[tokio::test]
-async fn the_wallet_of_an_owned_address_sets_a_new_password_once() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn wallet_of_owned_address_resets_password_once() -> Result<()> {
+    let (pool, browser) = setup().await?;
     browser.own(NAME, ALICE).await?;
     browser.follow(BOB).await?;
     let program = browser.token(false).await?;
@@ -59,12 +59,11 @@ async fn the_wallet_of_an_owned_address_sets_a_new_password_once() -> Result<()>
 }
 
 #[tokio::test]
-async fn a_link_goes_to_confirmed_mailboxes_and_works_once_on_any_node_for_half_an_hour()
--> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn reset_link_goes_to_verified_email_is_single_use_and_expires() -> Result<()> {
+    let (pool, browser) = setup().await?;
     let unconfirmed = json!({"way": "mail", "to": "typo@example.org"});
     browser.post(&path("contacts"), unconfirmed).await?.expect(201)?;
-    confirmed(&pool, &browser, "mail", MAILBOX).await?;
+    add_confirmed(&pool, &browser, "mail", MAILBOX).await?;
     pool.browser().post(&path("reset-mail"), json!({"name": "nobody"})).await?.expect(202)?;
     let old = by_mail(&pool).await?;
     pool.clock.advance(30 * MINUTE_MS);
@@ -84,9 +83,9 @@ async fn a_link_goes_to_confirmed_mailboxes_and_works_once_on_any_node_for_half_
 }
 
 #[tokio::test]
-async fn a_link_ends_two_days_after_its_mailbox_was_removed() -> Result<()> {
-    let (pool, browser) = begin().await?;
-    let contact = confirmed(&pool, &browser, "mail", MAILBOX).await?;
+async fn reset_link_expires_two_days_after_its_email_is_removed() -> Result<()> {
+    let (pool, browser) = setup().await?;
+    let contact = add_confirmed(&pool, &browser, "mail", MAILBOX).await?;
     browser.delete(&path(&format!("contacts/{contact}"))).await?.expect(204)?;
     pool.clock.advance(2 * DAY_MS - MINUTE_MS);
     let body = by_mail(&pool).await?;
@@ -96,10 +95,10 @@ async fn a_link_ends_two_days_after_its_mailbox_was_removed() -> Result<()> {
 }
 
 #[tokio::test]
-async fn neither_wallet_nor_mail_gets_around_the_second_factor() -> Result<()> {
-    let (pool, browser) = begin().await?;
+async fn password_reset_does_not_bypass_second_factor() -> Result<()> {
+    let (pool, browser) = setup().await?;
     browser.own(NAME, ALICE).await?;
-    confirmed(&pool, &browser, "mail", MAILBOX).await?;
+    add_confirmed(&pool, &browser, "mail", MAILBOX).await?;
     let phone = Phone::set_up(&pool, &browser).await?;
     pool.clock.advance(2 * DAY_MS);
     for (mut body, code) in [

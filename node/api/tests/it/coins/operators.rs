@@ -8,19 +8,19 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{add_monero, two_coins};
-use crate::panel::scene::{Scene, code, column};
+use crate::panel::fixture::{PanelFixture, code, column};
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, TestPool};
 
 /// Creates a fixture in which XELIS payout 3 and Monero payout 1 await approval.
-async fn with_open_payouts() -> Result<Scene> {
-    let scene = Scene::begin().await?;
-    let pool = &scene.pool;
-    scene.want_approvals(false)?;
+async fn with_open_payouts() -> Result<PanelFixture> {
+    let fixture = PanelFixture::start().await?;
+    let pool = &fixture.pool;
+    fixture.require_approvals(false)?;
     pool.reserve(3, &[(ALICE, 100_000)])?;
     add_monero(pool)?;
     reserve_monero(pool, 1, BOB)?;
-    Ok(scene)
+    Ok(fixture)
 }
 
 fn reserve_monero(pool: &TestPool, id: u8, address: &str) -> Result<()> {
@@ -56,31 +56,31 @@ async fn the_public_summary_lists_every_open_payout() -> Result<()> {
 
 /// P3: a request that could refer to several payouts cancels none of them.
 #[tokio::test]
-async fn a_decision_applies_to_the_open_payout_that_it_names() -> Result<()> {
-    let scene = with_open_payouts().await?;
+async fn decision_applies_to_the_named_open_payout() -> Result<()> {
+    let fixture = with_open_payouts().await?;
     let approve = "/coins/monero/payouts/approve";
     let (first, second) = (json!({"payout_id": 1}), json!({"payout_id": 2}));
-    scene.post("cashier", approve, first, "ok").await?;
-    reserve_monero(&scene.pool, 2, ALICE)?;
-    let status = scene.read("/coins/monero/status").await?;
+    fixture.post("cashier", approve, first, "ok").await?;
+    reserve_monero(&fixture.pool, 2, ALICE)?;
+    let status = fixture.read("/coins/monero/status").await?;
     assert_eq!(column(&status["open_payouts"], "id"), [1, 2]);
     assert_eq!(status["open_payout"]["id"], 1);
 
     let release = "/coins/monero/payouts/release";
-    scene.post("cashier", release, json!({}), "bad_body").await?;
-    scene.post("cashier", approve, second.clone(), "ok").await?;
-    scene.post("cashier", release, second, "ok").await?;
-    let status = scene.read("/coins/monero/status").await?;
+    fixture.post("cashier", release, json!({}), "bad_body").await?;
+    fixture.post("cashier", approve, second.clone(), "ok").await?;
+    fixture.post("cashier", release, second, "ok").await?;
+    let status = fixture.read("/coins/monero/status").await?;
     assert_eq!(column(&status["open_payouts"], "id"), [1]);
     Ok(())
 }
 
 #[tokio::test]
-async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() -> Result<()> {
-    let scene = with_open_payouts().await?;
+async fn one_login_approves_payouts_of_both_coins_with_same_roles() -> Result<()> {
+    let fixture = with_open_payouts().await?;
     for (prefix, id) in [("/coins/monero", 1), ("", 3)] {
         let status = format!("{prefix}/status");
-        let before = scene.read(&status).await?;
+        let before = fixture.read(&status).await?;
         assert_eq!(before["open_payout"]["id"], id);
         assert_eq!(column(&before["open_payouts"], "awaits_approval"), [true]);
         assert_eq!(column(&before["open_payouts"], "approvals_needed"), [1]);
@@ -89,17 +89,17 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
             [("nobody", "login_required"), ("support", "forbidden"), ("cashier", "ok")]
         {
             let body = json!({"payout_id": id});
-            scene.post(session, &approve, body, result).await?;
+            fixture.post(session, &approve, body, result).await?;
         }
-        let after = scene.read(&status).await?;
+        let after = fixture.read(&status).await?;
         let approvals = &after["open_payouts"][0]["approvals"];
         assert_eq!(column(approvals, "author"), ["cashier"]);
     }
     let (abandon, body) = ("/coins/monero/payouts/abandon", json!({"payout_id": 1}));
-    scene.post("owner", abandon, body, "forbidden").await?;
-    for (path, at_home) in [("/coins/monero/status", "ok"), ("/coins/doge/status", "not_found")] {
-        let request = || scene.by("owner", Method::GET, path);
-        assert_eq!(code(request()).await?, at_home);
+    fixture.post("owner", abandon, body, "forbidden").await?;
+    for (path, expected) in [("/coins/monero/status", "ok"), ("/coins/doge/status", "not_found")] {
+        let request = || fixture.request_as("owner", Method::GET, path);
+        assert_eq!(code(request()).await?, expected);
         let elsewhere = request().header("host", "other.example");
         assert_eq!(code(elsewhere).await?, "forbidden");
     }
@@ -107,12 +107,12 @@ async fn one_login_approves_a_payout_of_each_coin_with_the_same_role_checks() ->
 }
 
 #[tokio::test]
-async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<()> {
-    let scene = with_open_payouts().await?;
+async fn panel_has_pages_and_settings_form_per_coin() -> Result<()> {
+    let fixture = with_open_payouts().await?;
     for (prefix, label, is_default) in
         [("", "Minimum payout (XEL)", true), ("/coins/monero", "Minimum payout (XMR)", false)]
     {
-        let operator = scene.read(&format!("{prefix}/operator")).await?;
+        let operator = fixture.read(&format!("{prefix}/operator")).await?;
         let labels = column(&operator["setting_fields"], "label");
         assert!(labels.contains(&&json!(label)), "{labels:?}");
         assert_eq!(labels.contains(&&json!("Registration")), is_default);
@@ -121,7 +121,7 @@ async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<
         ("/coins/monero/panel/payouts", "/coins/monero/panel/payouts"),
         ("/coins/monero/blocks", "/coins/monero/panel"),
     ] {
-        let page = scene.bare(Method::GET, path).send().await?;
+        let page = fixture.bare_request(Method::GET, path).send().await?;
         assert_eq!((page.status().as_u16(), page.url().path()), (200, shown));
     }
     Ok(())
@@ -129,13 +129,13 @@ async fn the_panel_has_the_pages_and_the_settings_form_of_each_coin() -> Result<
 
 #[tokio::test]
 async fn health_covers_both_coins_and_names_the_affected_one() -> Result<()> {
-    let scene = with_open_payouts().await?;
+    let fixture = with_open_payouts().await?;
     let pause = "/coins/monero/payouts/pause";
-    scene.post("support", pause, json!({}), "ok").await?;
-    let status = scene.read("/status").await?;
+    fixture.post("support", pause, json!({}), "ok").await?;
+    let status = fixture.read("/status").await?;
     assert_eq!(status["payouts_paused_reason"], Value::Null);
     for path in ["/health", "/coins/monero/health"] {
-        let found = scene.read(path).await?["findings"].take();
+        let found = fixture.read(path).await?["findings"].take();
         let summaries = ["disk of 10.0.0.1 is slow", "Monero: payouts are paused: a try"];
         assert_eq!(column(&found, "summary"), summaries);
         assert_eq!(column(&found, "coin"), [&Value::Null, &json!("monero")]);
@@ -144,12 +144,12 @@ async fn health_covers_both_coins_and_names_the_affected_one() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_socket_exports_and_words_amounts_in_the_coin_of_the_path() -> Result<()> {
-    let scene = with_open_payouts().await?;
-    let socket = &scene.socket;
+async fn socket_exports_and_formats_amounts_in_requested_coin() -> Result<()> {
+    let fixture = with_open_payouts().await?;
+    let socket = &fixture.socket;
     let listed = socket.get("/admin/v1/coins").await?;
     assert_eq!(column(&listed["coins"], "name"), ["xelis", "monero"]);
-    let unknown = socket.ask(Method::GET, "/admin/v1/coins/doge/status", None);
+    let unknown = socket.request(Method::GET, "/admin/v1/coins/doge/status", None);
     let (status, problem) = unknown.await?;
     assert_eq!((status, &problem["code"]), (404, &json!("not_found")));
 
@@ -163,7 +163,7 @@ async fn the_socket_exports_and_words_amounts_in_the_coin_of_the_path() -> Resul
         let lines = socket.lines(&format!("{root}/ledger/export")).await?;
         assert_eq!(lines[0].get("coin"), coin);
         let path = format!("{root}/funds/move");
-        let (_, problem) = socket.ask(Method::POST, &path, Some(&deposit)).await?;
+        let (_, problem) = socket.request(Method::POST, &path, Some(&deposit)).await?;
         let detail = problem["detail"].as_str().unwrap_or_default();
         assert!(detail.contains(required), "{problem}");
     }

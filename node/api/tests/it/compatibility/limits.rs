@@ -57,7 +57,7 @@ async fn pages_and_scans_are_bounded() -> Result<()> {
 }
 
 #[tokio::test]
-async fn invalid_requests_get_json_errors_and_pages_stay_pages() -> Result<()> {
+async fn invalid_requests_get_json_errors_and_pages_are_still_served() -> Result<()> {
     let pool = TestPool::filled().await?;
     for (path, status) in [
         ("/api/pools/other", 404),

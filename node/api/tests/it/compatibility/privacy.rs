@@ -4,18 +4,18 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::{POOL, POOL_V2, column, get};
-use crate::owners::{change, session_of};
+use crate::owners::{change, create_session};
 use crate::support::{ALICE, BOB, TestPool};
 
 async fn hide_alice(pool: &TestPool) -> Result<()> {
-    let session = session_of(pool, ALICE).await?;
+    let session = create_session(pool, ALICE).await?;
     let response = change(pool, &session, json!({ "is_hidden": true })).await?;
     response.error_for_status()?;
     Ok(())
 }
 
 #[tokio::test]
-async fn a_hidden_miner_leaves_every_list_at_once() -> Result<()> {
+async fn hidden_miner_is_removed_from_all_lists_immediately() -> Result<()> {
     let pool = TestPool::filled().await?;
     pool.credit(ALICE, "garage", 900_000)?;
     let mut paths = vec!["/api/pools".to_owned(), POOL.into(), format!("{POOL}/miners")];
@@ -39,7 +39,7 @@ async fn a_hidden_miner_leaves_every_list_at_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_hidden_miners_own_app_keeps_working() -> Result<()> {
+async fn hidden_miner_endpoints_keep_working() -> Result<()> {
     let pool = TestPool::filled().await?;
     pool.clock.advance(600_000);
     let mut paths = vec!["/stats/ADDRESS".to_owned()];

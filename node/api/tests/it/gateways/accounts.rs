@@ -9,17 +9,17 @@ const METHODS: &str = "/api/v1/account/payout-methods";
 const AMOUNTS: [&str; 5] = ["status", "amount_atomic", "gross", "fee", "net"];
 
 #[tokio::test]
-async fn a_destination_waits_two_days_and_nothing_is_quoted_without_a_price() -> Result<()> {
+async fn quote_needs_two_day_wait_and_current_price() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
     let carol = owner(&pool, "carol", CAROL).await?;
     assert_eq!(read(&carol, METHODS).await?["terms"], Value::Null);
-    carol.put(&method_of(CAROL), paypal()).await?.expect(400)?;
-    offer(&pool)?;
+    carol.put(&payout_method_path(CAROL), paypal()).await?.expect(400)?;
+    offer_gateways(&pool)?;
     let public = pool.json("/api/v1/pool").await?;
     assert_eq!(public["settings"]["has_gateways"], true);
 
     let typed = json!({"provider": "PayPal", "email": " Carol@Example.org "});
-    carol.put(&method_of(CAROL), typed).await?.expect(204)?;
+    carol.put(&payout_method_path(CAROL), typed).await?.expect(204)?;
     sign(&carol, &format!("/api/v1/miners/{CAROL}")).await?;
     let methods = read(&carol, METHODS).await?;
     assert_eq!(
@@ -48,12 +48,12 @@ async fn a_destination_waits_two_days_and_nothing_is_quoted_without_a_price() ->
 }
 
 #[tokio::test]
-async fn only_a_fresh_session_of_the_owner_sets_a_valid_destination() -> Result<()> {
+async fn destination_needs_valid_input_and_recent_owner_login() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
-    let (carol, path) = (owner(&pool, "carol", CAROL).await?, method_of(CAROL));
+    offer_gateways(&pool)?;
+    let (carol, path) = (owner(&pool, "carol", CAROL).await?, payout_method_path(CAROL));
     carol.follow(BOB).await?;
-    carol.put(&method_of(BOB), paypal()).await?.expect(404)?;
+    carol.put(&payout_method_path(BOB), paypal()).await?.expect(404)?;
     let long = format!("{}@example.org", "a".repeat(116));
     for email in ["", "carol", "a@b", "a b@c.org", "a@b.org,c@d.org", long.as_str()] {
         let body = json!({"provider": "paypal", "email": email});
@@ -80,9 +80,9 @@ async fn only_a_fresh_session_of_the_owner_sets_a_valid_destination() -> Result<
 }
 
 #[tokio::test]
-async fn a_stripe_account_is_accepted_once_it_is_ready_and_only_from_its_user() -> Result<()> {
+async fn stripe_account_must_be_ready_and_belong_to_user() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
+    offer_gateways(&pool)?;
     let carol = owner(&pool, "carol", CAROL).await?;
     let start = format!("{ACCOUNT}/addresses/{CAROL}/stripe-onboarding");
     let onboard = async |body: Value| carol.post(&start, body).await;
@@ -92,7 +92,7 @@ async fn a_stripe_account_is_accepted_once_it_is_ready_and_only_from_its_user() 
     let outage = onboard(json!({"country": "FR"})).await?;
     assert_eq!(outage.code(), "gateway_unavailable");
     let unfinished = onboard(json!({"country": "US"})).await?.text("ticket")?;
-    let early = carol.put(&method_of(CAROL), stripe(&unfinished)).await?;
+    let early = carol.put(&payout_method_path(CAROL), stripe(&unfinished)).await?;
     assert_eq!(early.code(), "onboarding_incomplete");
 
     let url = onboard(json!({"ticket": unfinished})).await?.text("url")?;
@@ -104,10 +104,10 @@ async fn a_stripe_account_is_accepted_once_it_is_ready_and_only_from_its_user() 
     assert_eq!(onboard(json!({"ticket": ticket})).await?.text("url")?, page);
     let bob = owner(&pool, "bob", BOB).await?;
     for foreign in [ticket.as_str(), "acct_DE"] {
-        let reply = bob.put(&method_of(BOB), stripe(foreign)).await?;
+        let reply = bob.put(&payout_method_path(BOB), stripe(foreign)).await?;
         reply.expect(400)?;
     }
-    let reply = carol.put(&method_of(CAROL), stripe(&ticket)).await?;
+    let reply = carol.put(&payout_method_path(CAROL), stripe(&ticket)).await?;
     reply.expect(204)?;
     let methods = read(&carol, METHODS).await?;
     assert_eq!(methods["items"][0]["destination"], "acct_DE");
@@ -115,14 +115,14 @@ async fn a_stripe_account_is_accepted_once_it_is_ready_and_only_from_its_user() 
 }
 
 #[tokio::test]
-async fn a_sale_is_public_but_its_destination_and_receipt_are_not() -> Result<()> {
+async fn sale_is_public_but_destination_and_receipt_are_private() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
+    offer_gateways(&pool)?;
     let carol = seller(&pool, "carol", CAROL, 1).await?;
-    attempt(&pool, 1)?;
+    attempt_sale_once(&pool, 1)?;
     let socket = AdminSocket::over(&pool.cluster).await?;
     let mut seen = vec![socket.get("/admin/v1/gateways").await?];
-    note(&pool, 1, SaleResult::Paid)?;
+    record_sale_result(&pool, 1, SaleResult::Paid)?;
 
     let receipt = format!("{ACCOUNT}/sales/1");
     let list = format!("{ACCOUNT}/addresses/{CAROL}/sales");
@@ -157,9 +157,9 @@ async fn a_sale_is_public_but_its_destination_and_receipt_are_not() -> Result<()
 }
 
 #[tokio::test]
-async fn a_coin_with_twelve_decimals_is_sold_for_yen_under_its_prefix() -> Result<()> {
+async fn twelve_decimal_coin_is_sold_for_yen_under_its_path_prefix() -> Result<()> {
     const MONERO: &str = "/api/v1/coins/monero/account";
-    let pool = with_yen().await?;
+    let pool = pool_with_jpy_coin().await?;
     let carol = pool.register("carol").await?;
     let challenge = json!({"purpose": "own", "name": "carol", "address": CAROL});
     let challenge = carol.post(&format!("{MONERO}/challenge"), challenge).await?;

@@ -8,14 +8,14 @@ use crate::support::{BOB, NOW_MS};
 
 const MINER: &str = "/api/v1/miners/xet:carol";
 
-async fn challenge(who: &Browser, kind: &str) -> Result<String> {
-    let reply = who.post(&format!("{MINER}/{kind}"), Value::Null).await?;
+async fn challenge(browser: &Browser, kind: &str) -> Result<String> {
+    let reply = browser.post(&format!("{MINER}/{kind}"), Value::Null).await?;
     reply.text("text")
 }
 
-async fn submit(who: &Browser, body: Value) -> Result<Reply> {
+async fn submit(browser: &Browser, body: Value) -> Result<Reply> {
     let path = format!("{MINER}/destination/signature");
-    who.put(&path, body).await
+    browser.put(&path, body).await
 }
 
 /// Returns a browser that is signed in with the wallet and has no account.
@@ -23,34 +23,34 @@ async fn wallet(pool: &TestPool) -> Result<Browser> {
     let browser = pool.browser();
     let proof = signed(&challenge(&browser, "challenge").await?);
     let opened = browser.post(&format!("{MINER}/session"), proof).await?;
-    Ok(browser.bearing(&opened.text("session")?))
+    Ok(browser.with_bearer(&opened.text("session")?))
 }
 
-async fn state(who: &Browser) -> Result<Value> {
-    let methods = read(who, &format!("{ACCOUNT}/payout-methods")).await?;
+async fn state(browser: &Browser) -> Result<Value> {
+    let methods = read(browser, &format!("{ACCOUNT}/payout-methods")).await?;
     Ok(pick(&methods["items"][0], &["awaits_signature", "obstacle"]))
 }
 
 #[tokio::test]
-async fn only_a_signature_over_the_stored_destination_confirms_it() -> Result<()> {
+async fn only_signature_over_stored_destination_confirms_it() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
+    offer_gateways(&pool)?;
     let carol = owner(&pool, "carol", CAROL).await?;
     let path = format!("{MINER}/destination/challenge");
     carol.post(&path, Value::Null).await?.expect(404)?;
-    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    carol.put(&payout_method_path(CAROL), paypal()).await?.expect(204)?;
     let text = challenge(&carol, "destination/challenge").await?;
-    let words = " to send your payouts to PayPal carol@example.org. ";
-    assert!(text.contains(words), "{text}");
+    let expected = " to send your payouts to PayPal carol@example.org. ";
+    assert!(text.contains(expected), "{text}");
 
     let swapped = json!({"provider": "paypal", "email": "eve@example.org"});
-    carol.put(&method_of(CAROL), swapped).await?.expect(204)?;
+    carol.put(&payout_method_path(CAROL), swapped).await?.expect(204)?;
     let for_settings = signed(&challenge(&carol, "challenge").await?);
     let for_ownership = carol.sign("own", "carol", CAROL).await?;
     let session = wallet(&pool).await?;
     for body in [signed(&text), for_settings, for_ownership] {
-        for who in [&carol, &session] {
-            assert_eq!(submit(who, body.clone()).await?.code(), "challenge_refused");
+        for browser in [&carol, &session] {
+            assert_eq!(submit(browser, body.clone()).await?.code(), "challenge_refused");
         }
     }
     let unsigned = challenge(&carol, "destination/challenge").await?;
@@ -68,12 +68,12 @@ async fn only_a_signature_over_the_stored_destination_confirms_it() -> Result<()
 }
 
 #[tokio::test]
-async fn after_securing_only_a_new_signature_resumes_sales() -> Result<()> {
+async fn secured_account_needs_new_signature_to_resume_sales() -> Result<()> {
     const NEW: &str = "an entirely different passphrase";
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
+    offer_gateways(&pool)?;
     let carol = owner(&pool, "carol", CAROL).await?;
-    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    carol.put(&payout_method_path(CAROL), paypal()).await?.expect(204)?;
     pool.clock.advance(2 * DAY_MS);
     carol.log_in("carol", PASSWORD).await?.expect(201)?;
     let used = signed(&challenge(&carol, "destination/challenge").await?);
@@ -90,12 +90,12 @@ async fn after_securing_only_a_new_signature_resumes_sales() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_wallet_and_operators_see_a_destination_and_the_wallet_removes_it() -> Result<()> {
-    let scene = crate::panel::scene::Scene::begin().await?;
-    let pool = &scene.pool;
-    offer(pool)?;
+async fn wallet_and_operators_see_destination_and_wallet_can_remove_it() -> Result<()> {
+    let fixture = crate::panel::fixture::PanelFixture::start().await?;
+    let pool = &fixture.pool;
+    offer_gateways(pool)?;
     let carol = owner(pool, "carol", CAROL).await?;
-    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    carol.put(&payout_method_path(CAROL), paypal()).await?.expect(204)?;
     let shown = json!({
         "provider": "paypal",
         "account": EMAIL,
@@ -104,9 +104,9 @@ async fn the_wallet_and_operators_see_a_destination_and_the_wallet_removes_it() 
     });
     let (wallet, settings) = (wallet(pool).await?, format!("{MINER}/settings"));
     assert_eq!(read(&wallet, &settings).await?["destination"], shown);
-    let miner = scene.read(&format!("/miners/{CAROL}")).await?;
+    let miner = fixture.read(&format!("/miners/{CAROL}")).await?;
     assert_eq!(miner["destination"], shown);
-    let account = scene.read("/users/by-name/carol").await?;
+    let account = fixture.read("/users/by-name/carol").await?;
     assert_eq!(account["addresses"][0]["destination"], shown);
     let keyless = AdminSocket::over(&pool.cluster).await?;
     let miner = keyless.get(&format!("/admin/v1/miners/{CAROL}")).await?;

@@ -4,12 +4,12 @@ use super::*;
 use crate::support::BOB;
 
 #[tokio::test]
-async fn a_sale_is_public_without_its_destination_or_fiat_amounts() -> Result<()> {
+async fn public_sale_omits_destination_and_fiat_amounts() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
-    offer(&pool)?;
+    offer_gateways(&pool)?;
     seller(&pool, "carol", CAROL, 1).await?;
-    attempt(&pool, 1)?;
-    note(&pool, 1, SaleResult::Paid)?;
+    attempt_sale_once(&pool, 1)?;
+    record_sale_result(&pool, 1, SaleResult::Paid)?;
     let miner = format!("/api/v1/miners/{CAROL}");
     let sale = json!({
         "id": 1, "provider": "paypal", "status": "paid", "amount_atomic": "200000000",
@@ -18,7 +18,8 @@ async fn a_sale_is_public_without_its_destination_or_fiat_amounts() -> Result<()
     assert_eq!(pool.json(&format!("{miner}/sales")).await?["items"], json!([sale]));
 
     let statement = pool.json(&format!("{miner}/statement")).await?;
-    let line = |place: usize| pick(&statement["items"][place], &["kind", "sale_id", "provider"]);
+    let line =
+        |position: usize| pick(&statement["items"][position], &["kind", "sale_id", "provider"]);
     assert_eq!(line(0), json!(["sale_paid", 1, "paypal"]));
     assert_eq!(line(1), json!(["sale_reserved", 1, "paypal"]));
     assert_eq!(line(2), json!(["funds_moved", null, null]));

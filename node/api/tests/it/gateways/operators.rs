@@ -5,67 +5,67 @@ use raftpool_api::dto::gateway::{GatewayStatus, SalesPage};
 use reqwest::Method;
 
 use super::*;
-use crate::panel::scene::Scene;
+use crate::panel::fixture::PanelFixture;
 use crate::socket::by_otto;
 
-async fn status_of(scene: &Scene, path: &str, body: Value) -> Result<u16> {
+async fn post_status(fixture: &PanelFixture, path: &str, body: Value) -> Result<u16> {
     let (path, body) = (format!("/admin/v1{path}"), by_otto(body));
-    Ok(scene.socket.ask(Method::POST, &path, Some(&body)).await?.0)
+    Ok(fixture.socket.request(Method::POST, &path, Some(&body)).await?.0)
 }
 
 #[tokio::test]
-async fn the_terms_are_settings_and_the_defaults_are_stored_as_nothing() -> Result<()> {
-    let scene = Scene::begin().await?;
-    let before = scene.read("/settings").await?["settings"].take();
+async fn gateway_settings_are_normalized_and_defaults_stored_as_none() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    let before = fixture.read("/settings").await?["settings"].take();
     let mut settings = before.clone();
     settings["gateway"]["providers"] = json!(["Stripe", "paypal", "stripe"]);
     settings["gateway"]["currency"] = json!(" jpy");
     let body = json!({"settings": settings});
-    scene.post("owner", "/settings", body, "ok").await?;
-    let status = scene.read("/gateways").await?;
+    fixture.post("owner", "/settings", body, "ok").await?;
+    let status = fixture.read("/gateways").await?;
     assert_eq!(
         pick(&status["terms"], &["providers", "currency", "price_nano"]),
         json!([["paypal", "stripe"], "JPY", null])
     );
     assert_eq!(status["budget"]["remaining"], "100000");
 
-    let fields = scene.read("/operator").await?["setting_fields"].to_string();
+    let fields = fixture.read("/operator").await?["setting_fields"].to_string();
     for key in before["gateway"].as_object().context("a table")?.keys() {
         assert!(fields.contains(&format!("\"gateway.{key}\"")), "{key}");
     }
     let body = json!({"settings": before});
-    scene.post("owner", "/settings", body, "ok").await?;
-    let held = LedgerView::new(&scene.pool.cluster.state()).settings()?;
-    assert_eq!(held.context("no settings")?.gateway, None);
+    fixture.post("owner", "/settings", body, "ok").await?;
+    let stored = LedgerView::new(&fixture.pool.cluster.state()).settings()?;
+    assert_eq!(stored.context("no settings")?.gateway, None);
     Ok(())
 }
 
 #[tokio::test]
-async fn an_unknown_sale_is_resolved_once_and_the_decision_is_audited() -> Result<()> {
-    let scene = Scene::begin().await?;
-    offer(&scene.pool)?;
-    seller(&scene.pool, "carol", CAROL, 1).await?;
-    attempt(&scene.pool, 1)?;
-    note(&scene.pool, 1, SaleResult::Unknown)?;
-    let status = scene.socket.get("/admin/v1/gateways").await?;
+async fn unknown_sale_is_resolved_once_and_audited() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    offer_gateways(&fixture.pool)?;
+    seller(&fixture.pool, "carol", CAROL, 1).await?;
+    attempt_sale_once(&fixture.pool, 1)?;
+    record_sale_result(&fixture.pool, 1, SaleResult::Unknown)?;
+    let status = fixture.socket.get("/admin/v1/gateways").await?;
     let status: At<GatewayStatus> = serde_json::from_value(status)?;
     assert_eq!(status.value.budget.used, "98.00");
     assert_eq!(status.value.open_sales[0].receipt.status.as_str(), "unknown");
 
     let reject = json!({"sale_id": 1});
-    assert_eq!(status_of(&scene, "/sales/reject", reject).await?, 409);
+    assert_eq!(post_status(&fixture, "/sales/reject", reject).await?, 409);
     let to = |to: &str| json!({"sale_id": 1, "from": "unknown", "to": to, "provider_id": "P-1"});
-    assert_eq!(status_of(&scene, "/sales/resolve", to("lost")).await?, 400);
-    assert_eq!(status_of(&scene, "/sales/resolve", to("paid")).await?, 200);
-    let late = status_of(&scene, "/sales/resolve", to("returned")).await?;
+    assert_eq!(post_status(&fixture, "/sales/resolve", to("lost")).await?, 400);
+    assert_eq!(post_status(&fixture, "/sales/resolve", to("paid")).await?, 200);
+    let late = post_status(&fixture, "/sales/resolve", to("returned")).await?;
     assert_eq!(late, 409);
 
     let path = format!("/admin/v1/sales?address={CAROL}");
-    let sales: At<SalesPage> = serde_json::from_value(scene.socket.get(&path).await?)?;
+    let sales: At<SalesPage> = serde_json::from_value(fixture.socket.get(&path).await?)?;
     assert_eq!(sales.value.items[0].receipt.status.as_str(), "paid");
-    let budget = scene.read("/gateways").await?["budget"].take();
+    let budget = fixture.read("/gateways").await?["budget"].take();
     assert_eq!(budget["bought_atomic"], "200000000");
-    let changes = scene.read("/changes").await?;
+    let changes = fixture.read("/changes").await?;
     assert_eq!(
         pick(&changes["items"][0], &["change", "author", "reason"]),
         json!(["gateway_changed", "otto", "a try"])
@@ -74,19 +74,19 @@ async fn an_unknown_sale_is_resolved_once_and_the_decision_is_audited() -> Resul
 }
 
 #[tokio::test]
-async fn only_the_socket_confirms_a_destination_and_only_the_verified_one() -> Result<()> {
+async fn confirming_destination_needs_admin_socket_and_matching_account() -> Result<()> {
     const CONFIRM: &str = "/gateways/confirm-destination";
-    let scene = Scene::begin().await?;
-    offer(&scene.pool)?;
-    let carol = owner(&scene.pool, "carol", CAROL).await?;
-    let of = |account: &str| json!({"address": CAROL, "account": account});
-    assert_eq!(status_of(&scene, CONFIRM, of(EMAIL)).await?, 404);
-    carol.put(&method_of(CAROL), paypal()).await?.expect(204)?;
+    let fixture = PanelFixture::start().await?;
+    offer_gateways(&fixture.pool)?;
+    let carol = owner(&fixture.pool, "carol", CAROL).await?;
+    let body_for = |account: &str| json!({"address": CAROL, "account": account});
+    assert_eq!(post_status(&fixture, CONFIRM, body_for(EMAIL)).await?, 404);
+    carol.put(&payout_method_path(CAROL), paypal()).await?.expect(204)?;
     for path in [CONFIRM, "/gateways/waive", "/sales/record", "/sales/settle"] {
-        scene.post("owner", path, of(EMAIL), "forbidden").await?;
+        fixture.post("owner", path, body_for(EMAIL), "forbidden").await?;
     }
-    assert_eq!(status_of(&scene, CONFIRM, of("eve@example.org")).await?, 409);
-    assert_eq!(status_of(&scene, CONFIRM, of(EMAIL)).await?, 200);
+    assert_eq!(post_status(&fixture, CONFIRM, body_for("eve@example.org")).await?, 409);
+    assert_eq!(post_status(&fixture, CONFIRM, body_for(EMAIL)).await?, 200);
     let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
     assert_eq!(methods["items"][0]["obstacle"], "unsigned");
     sign(&carol, &format!("/api/v1/miners/{CAROL}")).await?;
@@ -96,33 +96,33 @@ async fn only_the_socket_confirms_a_destination_and_only_the_verified_one() -> R
 }
 
 #[tokio::test]
-async fn a_reversal_is_exported_in_its_own_month_and_formulas_stay_text() -> Result<()> {
-    let scene = Scene::begin().await?;
-    offer(&scene.pool)?;
-    seller(&scene.pool, "carol", CAROL, 1).await?;
+async fn export_lists_reversal_in_its_own_month_and_escapes_formulas() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    offer_gateways(&fixture.pool)?;
+    seller(&fixture.pool, "carol", CAROL, 1).await?;
     let rows = async |month: &str| {
         let path = format!("/admin/v1/sales/export?month={month}");
-        let part = scene.socket.get(&path).await?;
+        let part = fixture.socket.get(&path).await?;
         let lines = part["csv"].as_str().context("text")?.lines().skip(1);
         // The last column is the key, which depends on the ledger's digest.
         let rows = lines.filter_map(|line| Some(line.rsplit_once(',')?.0.to_owned()));
         anyhow::Ok(Vec::from_iter(rows))
     };
-    attempt(&scene.pool, 1)?;
+    attempt_sale_once(&fixture.pool, 1)?;
     assert!(rows("2027-01").await?.is_empty());
-    note(&scene.pool, 1, SaleResult::Paid)?;
+    record_sale_result(&fixture.pool, 1, SaleResult::Paid)?;
     let january = rows("2027-1").await?;
     let paid = "2027-01-15T08:00:00Z,paid,1,xet:carol,XEL,2.00000000,USD,";
     assert!(january[0].starts_with(paid), "{january:?}");
     let paid = ",200,98.00,1.23,96.77,0.25,paypal,'=A1";
     assert!(january[0].ends_with(paid), "{january:?}");
 
-    scene.pool.clock.advance(20 * DAY_MS);
-    note(&scene.pool, 1, SaleResult::Reversed)?;
+    fixture.pool.clock.advance(20 * DAY_MS);
+    record_sale_result(&fixture.pool, 1, SaleResult::Reversed)?;
     assert!(rows("2027-02").await?.is_empty());
-    let status = scene.socket.get("/admin/v1/gateways").await?;
+    let status = fixture.socket.get("/admin/v1/gateways").await?;
     assert_eq!(status["refunded_sales"][0]["refunds"][0]["amount"], "96.77");
-    set_price(&scene.pool, "USD", 100)?;
+    set_price(&fixture.pool, "USD", 100)?;
     for (sale_id, amount, from, is_accepted) in [
         (2, "96.77", "bought", false),
         (1, "96.777", "bought", false),
@@ -132,7 +132,7 @@ async fn a_reversal_is_exported_in_its_own_month_and_formulas_stay_text() -> Res
         (1, "96.77", "bought", true),
     ] {
         let body = json!({"sale_id": sale_id, "amount": amount, "from": from});
-        let status = status_of(&scene, "/sales/settle", body).await?;
+        let status = post_status(&fixture, "/sales/settle", body).await?;
         assert_eq!(status / 100, if is_accepted { 2 } else { 4 });
     }
     assert_eq!(rows("2027-01").await?, january);

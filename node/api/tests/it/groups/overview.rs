@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::{column, farm, work};
+use super::{column, credit_workers, farm};
 use crate::support::{ALICE, BOB, decimal};
 
 const SERIES: &str = "/api/v1/account/series?step=day";
@@ -16,22 +16,22 @@ fn total(list: &Value, field: &str) -> Result<u128> {
 }
 
 #[tokio::test]
-async fn the_totals_of_an_account_are_the_sums_of_its_addresses() -> Result<()> {
+async fn account_totals_are_sums_of_its_addresses() -> Result<()> {
     let (pool, farm) = farm().await?;
-    work(&pool, "xet:stranger", &["rig"], 700)?;
-    let (mut done, mut earned, mut sent) = (0, 0, 0);
+    credit_workers(&pool, "xet:stranger", &["rig"], 700)?;
+    let (mut total_work, mut earned, mut sent) = (0, 0, 0);
     let mut ids = Vec::new();
     for address in [ALICE, BOB] {
         let path = format!("/api/v1/miners/{address}");
         let series = pool.json(&format!("{path}/series?step=day")).await?;
         let payouts = pool.json(&format!("{path}/payouts")).await?;
-        done += total(&series, "work")?;
+        total_work += total(&series, "work")?;
         earned += decimal(&pool.json(&path).await?["earned_atomic"])?;
         sent += total(&payouts, "transfer_atomic")?;
         let items = payouts["items"].as_array().context("no payouts")?;
         ids.extend(items.iter().map(|item| item["payout"]["id"].as_u64()));
     }
-    assert!(done > 0 && earned > 0 && sent > 0);
+    assert!(total_work > 0 && earned > 0 && sent > 0);
     ids.sort_unstable();
     ids.dedup();
     ids.reverse();
@@ -40,7 +40,7 @@ async fn the_totals_of_an_account_are_the_sums_of_its_addresses() -> Result<()> 
     let series = link.get(SERIES).await?.expect(200)?;
     let earnings = link.get(EARNINGS).await?.expect(200)?;
     let payouts = link.get(PAYOUTS).await?.expect(200)?;
-    assert_eq!(total(&series, "work")?, done);
+    assert_eq!(total(&series, "work")?, total_work);
     assert_eq!(total(&earnings, "earned_atomic")?, earned);
     assert_eq!(total(&payouts, "transfer_atomic")?, sent);
     let listed = column(&payouts["items"], "payout");

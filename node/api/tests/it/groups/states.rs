@@ -6,7 +6,7 @@ use raftpool_ledger::command::BanWorker;
 use raftpool_ledger::command::command::Body;
 use serde_json::json;
 
-use super::{GROUPS, HOUR_MS, column, farm, listed, propose, work};
+use super::{GROUPS, HOUR_MS, column, credit_workers, farm, list_workers, propose};
 use crate::support::ALICE;
 
 #[tokio::test]
@@ -15,10 +15,10 @@ async fn stopped_and_banned_workers_are_not_online_in_any_response() -> Result<(
     pool.clock.advance(2 * HOUR_MS);
     for _ in 0..3 {
         pool.clock.advance(60_000);
-        work(&pool, ALICE, &["new"; 12], 10)?;
+        credit_workers(&pool, ALICE, &["new"; 12], 10)?;
     }
     pool.clock.advance(300_000);
-    work(&pool, ALICE, &["attic", "garage"], 10)?;
+    credit_workers(&pool, ALICE, &["attic", "garage"], 10)?;
     let ban = BanWorker {
         miner: ALICE.into(),
         worker: "attic".into(),
@@ -34,7 +34,7 @@ async fn stopped_and_banned_workers_are_not_online_in_any_response() -> Result<(
     let sums = pool.json(&miner).await?;
     let counts = ["active", "offline", "banned"].map(|state| sums["workers"][state].as_u64());
     assert_eq!(counts, [Some(1), Some(2), Some(1)]);
-    assert_eq!(listed(&farm, "only=active").await?, json!(["garage"]));
+    assert_eq!(list_workers(&farm, "only=active").await?, json!(["garage"]));
     assert_eq!(
         farm.get(GROUPS).await?.expect(200)?["ungrouped"]["workers"],
         json!({ "active": 1, "offline": 3, "banned": 1 })

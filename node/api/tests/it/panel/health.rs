@@ -5,24 +5,24 @@ use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::panel::{Fault, Gauges, Severity, Vitals};
-use raftpool_api::panel::{JOBS_FAULT, findings, judge, judge_coins};
+use raftpool_api::panel::{JOBS_FAULT, evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 use serde_json::json;
 
-use super::scene::{Scene, column};
+use super::fixture::{PanelFixture, column};
 use crate::support::{NOW_MS, TestControl};
 
 const RULES: &str = include_str!("../../../../../ops/prometheus/raftpool.rules.yml");
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
-async fn cluster(vitals: Vitals) -> ClusterStatus {
+async fn cluster(report: Vitals) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
     let node = |id| ClusterNode { id, vitals: Some(Vitals::default()), ..status.nodes[0].clone() };
     status.nodes = (1..=3).map(node).collect();
     status.nodes[0].vitals.get_or_insert_default().gauges.backup_at_ms = Some(NOW_MS);
-    status.nodes[2].vitals = Some(vitals);
+    status.nodes[2].vitals = Some(report);
     status
 }
 
@@ -44,9 +44,9 @@ async fn two_commits_of_one_release_are_mixed_versions() {
 }
 
 #[tokio::test]
-async fn the_public_page_tells_a_node_that_is_down_from_payouts_that_wait() {
+async fn public_status_distinguishes_down_node_from_delayed_payouts() {
     let shown = |mut status| {
-        judge(&mut status, None, NOW_MS);
+        evaluate(&mut status, None, NOW_MS);
         let nodes = Nodes::from(status);
         (nodes.health, nodes.are_payouts_delayed)
     };
@@ -63,7 +63,7 @@ fn with_fault(kind: &str) -> Vitals {
 }
 
 #[tokio::test]
-async fn the_worst_finding_comes_first() {
+async fn findings_are_sorted_by_severity() {
     assert_eq!(findings(&cluster(Vitals::default()).await, None, NOW_MS), []);
     let daemon = |healthy, height| Daemon {
         name: format!("at {height}"),
@@ -76,7 +76,7 @@ async fn the_worst_finding_comes_first() {
     status.nodes[0].version = Some("2.0.0".into());
     status.nodes[0].lag = Some(1_001);
     status.nodes[1].reachable = false;
-    let wanted = [
+    let expected = [
         "WalletBelowLiabilities",
         "FollowerLags",
         "NodeDown",
@@ -84,7 +84,7 @@ async fn the_worst_finding_comes_first() {
         "DaemonsApart",
         "MixedVersions",
     ];
-    assert_eq!(runbooks(&status), wanted);
+    assert_eq!(runbooks(&status), expected);
     status.leader_id = None;
     status.nodes[0].digest = Some("ffff".into());
     assert_eq!(runbooks(&status)[..2], ["NoLeader", "LedgerDiverged"]);
@@ -93,8 +93,8 @@ async fn the_worst_finding_comes_first() {
 }
 
 #[tokio::test]
-async fn an_alarm_has_the_runbook_and_severity_that_the_rules_of_prometheus_give_it() {
-    let mut tried = 0;
+async fn alarm_runbook_and_severity_match_prometheus_rules() {
+    let mut checked = 0;
     for rule in RULES.split("- alert: ") {
         let Some((_, matcher)) = rule.split_once("raftpool_payout_alarm{kind=") else {
             continue;
@@ -107,23 +107,23 @@ async fn an_alarm_has_the_runbook_and_severity_that_the_rules_of_prometheus_give
                 rule.contains("severity: page"),
                 "{kind}"
             );
-            tried += 1;
+            checked += 1;
         }
     }
-    assert!(tried >= 14, "{tried}");
+    assert!(checked >= 14, "{checked}");
 }
 
 #[tokio::test]
 async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
     let mut stopped = cluster(with_fault(JOBS_FAULT)).await;
     stopped.nodes[2].serving = false;
-    judge(&mut stopped, None, NOW_MS);
+    evaluate(&mut stopped, None, NOW_MS);
     let mut other =
         Coin { name: "monero".into(), display_name: "Monero".into(), ..Coin::default() };
     other.params.id = SAMPLE_COIN;
     let coins = vec![(Coin::default(), Vec::new()), (other, stopped.findings.clone())];
     let mut status = cluster(Vitals::default()).await;
-    judge_coins(&mut status, coins);
+    merge_coin_findings(&mut status, coins);
     let [found] = status.findings.as_slice() else {
         panic!("{:?}", status.findings);
     };
@@ -151,43 +151,42 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
         ("ledger_readable", 1, 0, "LedgerUnreadable"),
         ("notices_oldest_due_seconds", 900, 901, "NoticesStuck"),
     ];
-    for (name, well, ill, runbook) in table {
+    for (name, healthy_value, unhealthy_value, runbook) in table {
         let name = format!("raftpool_{name}");
         assert!(RULES.contains(&name), "no rule knows {name}");
         let (registry, gauge) = (Registry::new(), IntGauge::new(&name, "help")?);
         registry.register(Box::new(gauge.clone()))?;
-        for (value, wanted) in [(well, &[][..]), (ill, &[runbook][..])] {
+        for (value, expected) in [(healthy_value, &[][..]), (unhealthy_value, &[runbook][..])] {
             gauge.set(value);
-            let vitals = Vitals { gauges: Gauges::of(&registry), ..Vitals::default() };
-            assert_eq!(runbooks(&cluster(vitals).await), wanted, "{name} {value}");
+            let report = Vitals { gauges: Gauges::from_registry(&registry), ..Vitals::default() };
+            assert_eq!(runbooks(&cluster(report).await), expected, "{name} {value}");
         }
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn copies_that_failed_are_a_finding_until_one_arrives() {
-    let mut vitals = Vitals::default();
-    vitals.gauges.backup_at_ms = Some(NOW_MS);
-    vitals.gauges.backup_copy_failures = 1;
-    assert_eq!(runbooks(&cluster(vitals.clone()).await), ["BackupNotCopied"]);
-    vitals.gauges.backup_copied_at_ms = Some(NOW_MS);
-    assert!(runbooks(&cluster(vitals).await).is_empty());
+async fn failed_backup_copies_are_a_finding_until_one_succeeds() {
+    let mut report = Vitals::default();
+    report.gauges.backup_at_ms = Some(NOW_MS);
+    report.gauges.backup_copy_failures = 1;
+    assert_eq!(runbooks(&cluster(report.clone()).await), ["BackupNotCopied"]);
+    report.gauges.backup_copied_at_ms = Some(NOW_MS);
+    assert!(runbooks(&cluster(report).await).is_empty());
 }
 
 #[tokio::test]
-async fn health_shows_a_pause_with_its_runbook_and_the_errors_of_an_older_node()
--> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    scene.post("support", "/payouts/pause", json!({}), "ok").await?;
-    let found = scene.read("/health").await?["findings"].take();
+async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.post("support", "/payouts/pause", json!({}), "ok").await?;
+    let found = fixture.read("/health").await?["findings"].take();
     assert_eq!(
         column(&found, "summary"),
         ["disk of 10.0.0.1 is slow", "payouts are paused: a try"]
     );
     assert_eq!(found[1]["runbook"], "PayoutsPaused");
     let text = include_str!("../../../../../ops/runbooks/PayoutsPaused.md");
-    assert_eq!(scene.read("/runbooks/PayoutsPaused").await?["markdown"], text);
+    assert_eq!(fixture.read("/runbooks/PayoutsPaused").await?["markdown"], text);
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::scene::{Scene, code};
+use super::fixture::{PanelFixture, code};
 use crate::socket::by_otto;
 use crate::support::{ALICE, NOW_MS};
 
@@ -16,22 +16,22 @@ const SETTINGS: &str = "/admin/v1/settings";
 const FORECAST: &str = "/admin/v1/settings/forecast";
 
 /// Returns a request body with the current settings and the given incentive rules.
-async fn with(scene: &Scene, rules: Value) -> anyhow::Result<Value> {
-    let mut settings = scene.socket.get(SETTINGS).await?["settings"].take();
+async fn settings_body(fixture: &PanelFixture, rules: Value) -> anyhow::Result<Value> {
+    let mut settings = fixture.socket.get(SETTINGS).await?["settings"].take();
     settings["incentives"] = rules;
     Ok(json!({"settings": settings}))
 }
 
 #[tokio::test]
-async fn rules_are_completed_and_spelled_and_empty_ones_are_none() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
+async fn rules_are_normalized_and_empty_rules_are_stored_as_none() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
     let rules = json!({
         "tiers": [{"hashrate_min": "9007199254740993", "rebate_bps": 1000}],
         "address_rebates_bps": {"XET:ALICE": 5000},
         "bonus": {"period": " Month"},
     });
-    scene.post("owner", "/settings", with(&scene, rules).await?, "ok").await?;
-    let whole = json!({
+    fixture.post("owner", "/settings", settings_body(&fixture, rules).await?, "ok").await?;
+    let normalized = json!({
         "tiers": [{"hashrate_min": "9007199254740993", "days_min": 0, "rebate_bps": 1000}],
         "address_rebates_bps": {ALICE: 5000},
         "referral_bps": 0,
@@ -39,34 +39,34 @@ async fn rules_are_completed_and_spelled_and_empty_ones_are_none() -> anyhow::Re
             "period": "month", "mark_bps": 0, "days_min": 20, "fee_part_bps": 0, "pot_min_atomic": "0",
         },
     });
-    assert_eq!(scene.read("/settings").await?["settings"]["incentives"], whole);
+    assert_eq!(fixture.read("/settings").await?["settings"]["incentives"], normalized);
     for path in [SETTINGS, "/admin/v1/status", "/admin/v1/changes"] {
-        let told = scene.socket.get(path).await?.to_string();
-        assert!(!told.contains("incentives"), "to a client that did not ask: {told}");
+        let response = fixture.socket.get(path).await?.to_string();
+        assert!(!response.contains("incentives"), "to a client that did not ask: {response}");
     }
-    let empty = with(&scene, json!({"tiers": [], "referral_bps": 0})).await?;
-    scene.socket.post(SETTINGS, &by_otto(empty)).await?;
-    let held = LedgerView::new(&scene.pool.cluster.state()).settings()?;
-    assert_eq!(held.map(|settings| settings.incentives), Some(None));
+    let empty = settings_body(&fixture, json!({"tiers": [], "referral_bps": 0})).await?;
+    fixture.socket.post(SETTINGS, &by_otto(empty)).await?;
+    let stored = LedgerView::new(&fixture.pool.cluster.state()).settings()?;
+    assert_eq!(stored.map(|settings| settings.incentives), Some(None));
     Ok(())
 }
 
 #[tokio::test]
 async fn the_largest_rules_fit_into_a_request_twice() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
+    let fixture = PanelFixture::start().await?;
     let addresses: Value = (0..200).map(|number| (format!("xet:{number:0124}"), 10_000)).collect();
     let tier = json!({"hashrate_min": u64::MAX.to_string(), "days_min": 90, "rebate_bps": 10_000});
     let rules = json!({"address_rebates_bps": addresses, "tiers": vec![tier; 16]});
-    let mut body = with(&scene, rules).await?;
-    scene.socket.post(SETTINGS, &by_otto(body.clone())).await?;
+    let mut body = settings_body(&fixture, rules).await?;
+    fixture.socket.post(SETTINGS, &by_otto(body.clone())).await?;
     body["replaces"] = body["settings"].clone();
-    scene.post("owner", "/settings", body, "ok").await?;
+    fixture.post("owner", "/settings", body, "ok").await?;
     Ok(())
 }
 
 #[tokio::test]
-async fn a_forecast_refuses_what_a_change_refuses() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
+async fn forecast_and_change_reject_the_same_rules() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
     #[rustfmt::skip]
     let cases = [
         (json!({"referral_bps": 6000, "bonus": {"fee_part_bps": 4001}}), 409, "could exceed fee \
@@ -78,59 +78,60 @@ async fn a_forecast_refuses_what_a_change_refuses() -> anyhow::Result<()> {
         (json!({"bonus": {"pot_min_atomic": "-1"}}), 400, "pot_min_atomic: expected a whole"),
         (json!({"referal_bps": 1}), 400, "unknown field `referal_bps`"),
     ];
-    for (rules, status, words) in cases {
-        let body = with(&scene, rules).await?;
+    for (rules, status, expected_detail) in cases {
+        let body = settings_body(&fixture, rules).await?;
         for (path, body) in [(FORECAST, body.clone()), (SETTINGS, by_otto(body))] {
-            let (found, answer) = scene.socket.ask(Method::POST, path, Some(&body)).await?;
-            let detail = answer["detail"].as_str().unwrap_or_default();
-            assert!(found == status && detail.contains(words), "{path}: {answer}");
+            let (found, response) = fixture.socket.request(Method::POST, path, Some(&body)).await?;
+            let detail = response["detail"].as_str().unwrap_or_default();
+            assert!(found == status && detail.contains(expected_detail), "{path}: {response}");
         }
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_forecast_takes_an_owner_but_no_fresh_proof_and_changes_nothing() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    let body = with(&scene, json!({"referral_bps": 100})).await?;
-    scene.pool.clock.advance(STEP_UP_MS + 1);
-    for (session, wanted) in [("ann", "login_required"), ("cashier", "forbidden"), ("owner", "ok")]
+async fn forecast_needs_owner_but_no_step_up_and_changes_nothing() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    let body = settings_body(&fixture, json!({"referral_bps": 100})).await?;
+    fixture.pool.clock.advance(STEP_UP_MS + 1);
+    for (session, expected) in
+        [("ann", "login_required"), ("cashier", "forbidden"), ("owner", "ok")]
     {
-        let request = scene.by(session, Method::POST, "/settings/forecast").json(&body);
-        assert_eq!(code(request.header("sec-fetch-site", "same-origin")).await?, wanted);
+        let request = fixture.request_as(session, Method::POST, "/settings/forecast").json(&body);
+        assert_eq!(code(request.header("sec-fetch-site", "same-origin")).await?, expected);
     }
-    assert_eq!(scene.read("/settings").await?["settings"]["incentives"]["referral_bps"], 0);
+    assert_eq!(fixture.read("/settings").await?["settings"]["incentives"]["referral_bps"], 0);
     Ok(())
 }
 
 /// Set `RAFTPOOL_TEST_MINERS=100000` to test a larger pool.
 #[tokio::test]
-async fn two_forecasts_of_many_miners_go_on_beside_each_other() -> anyhow::Result<()> {
+async fn interleaved_forecasts_of_many_miners_both_complete() -> anyhow::Result<()> {
     let miners: u64 =
         std::env::var("RAFTPOOL_TEST_MINERS").map_or(Ok(5_000), |text| text.parse())?;
-    let scene = Scene::begin().await?;
+    let fixture = PanelFixture::start().await?;
     for sequence in 1..=miners / 500 {
         let shares = (0..500).map(|number| Share {
             received_at_ms: NOW_MS,
             ..sample_share(&format!("xet:{sequence}x{number}"), 1, 1 << 30)
         });
-        scene.pool.propose(Body::CreditShares(CreditShares {
+        fixture.pool.propose(Body::CreditShares(CreditShares {
             batch: Some(BatchId { node_id: 2, epoch: 1, sequence }),
             shares: shares.collect(),
             workers: Vec::new(),
         }))?;
     }
-    let fees = LedgerView::new(&scene.pool.cluster.state()).accounts()?.fees_pplns_atomic;
+    let fees = LedgerView::new(&fixture.pool.cluster.state()).accounts()?.fees_pplns_atomic;
     assert!(fees > 1_000);
-    scene.pool.clock.advance(86_400_000);
-    let for_all = with(&scene, json!({"tiers": [{"rebate_bps": 2500}]})).await?;
-    let pot = with(&scene, json!({"bonus": {"fee_part_bps": 1000}})).await?;
+    fixture.pool.clock.advance(86_400_000);
+    let for_all = settings_body(&fixture, json!({"tiers": [{"rebate_bps": 2500}]})).await?;
+    let bonus_only = settings_body(&fixture, json!({"bonus": {"fee_part_bps": 1000}})).await?;
     let (mut costs, mut requests) = ([Value::Null, Value::Null], 0);
     while costs[0].is_null() {
         requests += 1;
         assert!(requests < miners / 1_000, "it does not go on");
-        for (cost, body) in costs.iter_mut().zip([&for_all, &pot]) {
-            *cost = scene.socket.post(FORECAST, body).await?["cost"].take();
+        for (cost, body) in costs.iter_mut().zip([&for_all, &bonus_only]) {
+            *cost = fixture.socket.post(FORECAST, body).await?["cost"].take();
         }
     }
     assert!(requests > 1);

@@ -17,7 +17,7 @@ use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use super::scene::{OWNER_ID, Scene, code, config};
+use super::fixture::{OWNER_ID, PanelFixture, code, config};
 use crate::browser::PASSWORD;
 use crate::socket::by_otto;
 
@@ -25,41 +25,40 @@ const NAME: &str = "panel.pool.example";
 const SECURE_COOKIE: &str = "__Host-raftpool-panel=viewer";
 
 #[tokio::test]
-async fn an_owner_that_the_socket_made_logs_in_and_a_miner_does_not() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
+async fn owner_created_on_socket_can_log_in_but_miner_cannot() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
     for (name, role) in [("First", "owner"), ("miner", "none")] {
         let body = by_otto(json!({"name": name, "password": PASSWORD, "role": role}));
-        scene.socket.post("/admin/v1/users/create", &body).await?;
+        fixture.socket.post("/admin/v1/users/create", &body).await?;
     }
-    let enter = |name, password| {
-        let request = scene.bare(Method::POST, "/api/v1/account/session");
+    let login = |name, password| {
+        let request = fixture.bare_request(Method::POST, "/api/v1/account/session");
         request.json(&json!({"name": name, "password": password}))
     };
-    assert_eq!(code(enter("miner", PASSWORD)).await?, "forbidden");
-    let entered = enter("first", PASSWORD).send().await?.error_for_status()?;
+    assert_eq!(code(login("miner", PASSWORD)).await?, "forbidden");
+    let logged_in = login("first", PASSWORD).send().await?.error_for_status()?;
     let session =
-        entered.headers()["set-cookie"].to_str()?.split(['=', ';']).nth(1).context("a cookie")?;
-    scene.post(session, "/payouts/pause", json!({}), "ok").await?;
+        logged_in.headers()["set-cookie"].to_str()?.split(['=', ';']).nth(1).context("a cookie")?;
+    fixture.post(session, "/payouts/pause", json!({}), "ok").await?;
 
     let other = "walnut ferry candle ninety";
     let body = by_otto(json!({"name": "first", "password": other}));
-    scene.socket.post("/admin/v1/users/password", &body).await?;
-    scene.post(session, "/payouts/resume", json!({}), "login_required").await?;
-    assert_eq!(code(enter("first", other)).await?, "ok");
+    fixture.socket.post("/admin/v1/users/password", &body).await?;
+    fixture.post(session, "/payouts/resume", json!({}), "login_required").await?;
+    assert_eq!(code(login("first", other)).await?, "ok");
     Ok(())
 }
 
 #[tokio::test]
-async fn a_public_session_is_none_of_the_panel_and_the_public_listener_has_no_panel()
--> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    scene.pool.propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
+async fn public_and_panel_sessions_and_listeners_are_separate() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.pool.propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
     for (name, value) in [
         ("cookie", "raftpool=public"),
         ("cookie", "raftpool-panel=public"),
         ("authorization", "Bearer owner"),
     ] {
-        let request = scene.bare(Method::GET, "/admin/v1/status").header(name, value);
+        let request = fixture.bare_request(Method::GET, "/admin/v1/status").header(name, value);
         assert_eq!(code(request).await?, "login_required", "{value}");
     }
     for (path, cookie, status) in [
@@ -67,7 +66,7 @@ async fn a_public_session_is_none_of_the_panel_and_the_public_listener_has_no_pa
         ("/api/v1/account", "raftpool=owner", 401),
         ("/admin/v1/status", "raftpool-panel=owner", 404),
     ] {
-        let response = scene.pool.get_with(path, &[("cookie", cookie)]).await?;
+        let response = fixture.pool.get_with(path, &[("cookie", cookie)]).await?;
         assert_eq!(response.status(), status, "{path} with {cookie}");
     }
     Ok(())
@@ -75,22 +74,25 @@ async fn a_public_session_is_none_of_the_panel_and_the_public_listener_has_no_pa
 
 #[tokio::test]
 async fn the_account_service_identifies_the_panels_listener() -> anyhow::Result<()> {
-    let (scene, path) = (Scene::begin().await?, "/api/v1/account/service");
-    let response = scene.bare(Method::GET, path).send().await?;
+    let (fixture, path) = (PanelFixture::start().await?, "/api/v1/account/service");
+    let response = fixture.bare_request(Method::GET, path).send().await?;
     let service: serde_json::Value = response.json().await?;
     assert_eq!(service["is_panel"], true);
     assert_eq!(service["is_logged_in"], false);
-    let public: serde_json::Value = scene.pool.get(path).await?.json().await?;
+    let public: serde_json::Value = fixture.pool.get(path).await?.json().await?;
     assert_eq!(public["is_panel"], false);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_post_of_another_site_changes_nothing_in_the_panel() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    let pause =
-        || scene.by("owner", Method::POST, "/payouts/pause").json(&json!({"reason": "a try"}));
-    let public_pages = scene.pool.url("");
+async fn cross_site_post_changes_nothing() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    let pause = || {
+        fixture
+            .request_as("owner", Method::POST, "/payouts/pause")
+            .json(&json!({"reason": "a try"}))
+    };
+    let public_pages = fixture.pool.url("");
     for (name, value) in [
         ("sec-fetch-site", "cross-site"),
         ("sec-fetch-site", "same-site"),
@@ -103,16 +105,16 @@ async fn a_post_of_another_site_changes_nothing_in_the_panel() -> anyhow::Result
         assert!(!response.headers().contains_key("access-control-allow-origin"));
         assert_eq!(response.json::<Value>().await?["code"], "cross_site", "{value}");
     }
-    assert_eq!(scene.read("/status").await?["payouts_paused_reason"], Value::Null);
-    let own = format!("http://{}", scene.panel.local_addr());
+    assert_eq!(fixture.read("/status").await?["payouts_paused_reason"], Value::Null);
+    let own = format!("http://{}", fixture.panel.local_addr());
     assert_eq!(code(pause().header("origin", own)).await?, "ok");
     Ok(())
 }
 
 #[tokio::test]
-async fn the_panel_answers_under_its_own_names_alone() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    for (host, wanted) in [
+async fn panel_accepts_only_its_own_host_names() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    for (host, expected) in [
         ("LocalHost:1", "ok"),
         ("[::1]:8002", "ok"),
         ("other.example", "forbidden"),
@@ -120,13 +122,14 @@ async fn the_panel_answers_under_its_own_names_alone() -> anyhow::Result<()> {
         ("other.example@localhost", "forbidden"),
         ("other.localhost", "forbidden"),
     ] {
-        for request in
-            [scene.bare(Method::GET, "/panel"), scene.by("owner", Method::GET, "/status")]
-        {
-            assert_eq!(code(request.header("host", host)).await?, wanted, "{host}");
+        for request in [
+            fixture.bare_request(Method::GET, "/panel"),
+            fixture.request_as("owner", Method::GET, "/status"),
+        ] {
+            assert_eq!(code(request.header("host", host)).await?, expected, "{host}");
         }
     }
-    let page = scene.bare(Method::GET, "/").send().await?;
+    let page = fixture.bare_request(Method::GET, "/").send().await?;
     assert_eq!(page.url().path(), "/panel");
     assert_eq!(page.headers()["x-frame-options"], "DENY");
     Ok(())
@@ -135,36 +138,37 @@ async fn the_panel_answers_under_its_own_names_alone() -> anyhow::Result<()> {
 #[tokio::test]
 async fn only_allowed_networks_reach_the_panel_also_through_a_proxy() -> anyhow::Result<()> {
     let (office, proxy) = ("192.0.2.0/24".parse()?, "127.0.0.0/8".parse()?);
-    let direct = Scene::with(|config| config.allowed_from = vec![office], None).await?;
-    assert!(direct.bare(Method::GET, "/panel").send().await.is_err());
+    let direct = PanelFixture::with(|config| config.allowed_from = vec![office], None).await?;
+    assert!(direct.bare_request(Method::GET, "/panel").send().await.is_err());
     let behind = |config: &mut PanelConfig| {
         config.allowed_from = vec![office];
         config.proxied_from = vec![proxy];
     };
-    let scene = Scene::with(behind, None).await?;
-    for (visitor, scheme, wanted) in [
+    let fixture = PanelFixture::with(behind, None).await?;
+    for (client_ip, scheme, expected) in [
         ("192.0.2.7", "https", "ok"),
         ("192.0.2.7", "http", "tls_required"),
         ("198.51.100.1", "https", "forbidden"),
         ("192.0.2.7, 198.51.100.1", "https", "forbidden"),
     ] {
-        let request = scene.bare(Method::GET, "/admin/v1/status").header("cookie", SECURE_COOKIE);
         let request =
-            request.header("x-forwarded-for", visitor).header("x-forwarded-proto", scheme);
-        assert_eq!(code(request).await?, wanted, "{visitor} by {scheme}");
+            fixture.bare_request(Method::GET, "/admin/v1/status").header("cookie", SECURE_COOKIE);
+        let request =
+            request.header("x-forwarded-for", client_ip).header("x-forwarded-proto", scheme);
+        assert_eq!(code(request).await?, expected, "{client_ip} by {scheme}");
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn under_a_name_the_panel_takes_sessions_over_tls_alone() -> anyhow::Result<()> {
+async fn panel_with_host_name_accepts_sessions_only_over_tls() -> anyhow::Result<()> {
     let (tls, connector) = certified()?;
-    let named =
+    let with_host =
         |config: &mut PanelConfig| config.hosts = vec![" https://Panel.Pool.example:8002/".into()];
-    let scene = Scene::with(named, Some(tls)).await?;
-    let plain = scene.by("viewer", Method::GET, "/status").header("host", NAME);
+    let fixture = PanelFixture::with(with_host, Some(tls)).await?;
+    let plain = fixture.request_as("viewer", Method::GET, "/status").header("host", NAME);
     assert_eq!(code(plain).await?, "tls_required");
-    let stream = tokio::net::TcpStream::connect(scene.panel.local_addr()).await?;
+    let stream = tokio::net::TcpStream::connect(fixture.panel.local_addr()).await?;
     let stream = TokioIo::new(connector.connect(NAME.try_into()?, stream).await?);
     let (mut sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), stream).await?;
@@ -178,7 +182,7 @@ async fn under_a_name_the_panel_takes_sessions_over_tls_alone() -> anyhow::Resul
 }
 
 #[test]
-fn beyond_loopback_the_panel_starts_only_with_tls_and_names() -> anyhow::Result<()> {
+fn non_loopback_panel_requires_tls_and_host_names() -> anyhow::Result<()> {
     config("[::1]:8002")?.check(false)?;
     let mut open = config("0.0.0.0:8002")?;
     assert!(matches!(open.check(false), Err(PanelError::NoTls(_))));
@@ -192,10 +196,10 @@ fn beyond_loopback_the_panel_starts_only_with_tls_and_names() -> anyhow::Result<
 }
 
 #[tokio::test]
-async fn a_panel_that_is_cut_off_shows_nothing() -> anyhow::Result<()> {
-    let scene = Scene::begin().await?;
-    scene.pool.cluster.fail_linearize("no majority");
-    assert_eq!(code(scene.by("owner", Method::GET, "/users")).await?, "not_confirmed");
+async fn panel_without_quorum_rejects_reads() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.pool.cluster.fail_linearize("no majority");
+    assert_eq!(code(fixture.request_as("owner", Method::GET, "/users")).await?, "not_confirmed");
     Ok(())
 }
 

@@ -92,7 +92,7 @@ impl Daemon {
         let version = result["blocktemplate_blob"].as_str();
         if let Some(version) = version.and_then(|blob| u8::from_str_radix(blob.get(..2)?, 16).ok())
         {
-            crate::Algorithm::of_version(version).map_err(unusable)?;
+            crate::Algorithm::for_version(version).map_err(unusable)?;
         }
         let raw: RawTemplate = self.rpc.decode(METHOD, result)?;
         BlockTemplate::new(&raw).map_err(unusable)
@@ -131,9 +131,9 @@ impl Daemon {
 
     /// Returns the main chain's header at `height`, or `None` above the tip.
     pub async fn header_by_height(&self, height: u64) -> Result<Option<BlockHeader>, ChainError> {
-        let fits = |header: &BlockHeader| header.height == height && !header.is_orphan;
+        let is_expected = |header: &BlockHeader| header.height == height && !header.is_orphan;
         let params = json!({"height": height});
-        match self.header("get_block_header_by_height", params, fits).await {
+        match self.header("get_block_header_by_height", params, is_expected).await {
             Err(error) if error.code() == Some(TOO_BIG_HEIGHT) => Ok(None),
             result => result.map(Some),
         }
@@ -144,8 +144,8 @@ impl Daemon {
     /// An unknown ID has the same error code as an internal failure, so use [`Self::block_status`]
     /// to determine a block's outcome.
     pub async fn header_by_hash(&self, id: Hash) -> Result<BlockHeader, ChainError> {
-        let fits = |header: &BlockHeader| header.hash == id;
-        self.header("get_block_header_by_hash", json!({"hash": id}), fits).await
+        let is_expected = |header: &BlockHeader| header.hash == id;
+        self.header("get_block_header_by_hash", json!({"hash": id}), is_expected).await
     }
 
     /// Returns up to [`HEADERS_MAX`] main-chain headers, each the parent of the next. Fails if the
@@ -187,14 +187,14 @@ impl Daemon {
         &self,
         method: &'static str,
         params: Value,
-        fits: impl FnOnce(&BlockHeader) -> bool,
+        is_expected: impl FnOnce(&BlockHeader) -> bool,
     ) -> Result<BlockHeader, ChainError> {
         #[derive(Deserialize)]
         struct Response {
             block_header: BlockHeader,
         }
         let Response { block_header } = self.call(method, params).await?;
-        match fits(&block_header) {
+        match is_expected(&block_header) {
             true => Ok(block_header),
             false => Err(self.rpc.invalid(method, "it describes another block")),
         }

@@ -77,9 +77,7 @@ pub enum TransactionStatus {
         is_relayed: bool,
     },
     /// In a block of the main chain.
-    InBlock {
-        height: u64,
-    },
+    InBlock { height: u64 },
 }
 
 /// Whether an output is spent. The daemon reports neither the spending transaction nor its height.
@@ -109,7 +107,7 @@ pub struct FeeEstimate {
 
 /// The response of `/get_transactions`. The daemon omits empty lists.
 #[derive(Deserialize)]
-struct Found {
+struct TransactionsResponse {
     #[serde(default)]
     txs: Vec<Entry>,
     #[serde(default)]
@@ -136,7 +134,7 @@ impl Daemon {
         let params = json!({
             "tx_as_hex": hex::encode(blob), "do_not_relay": false, "do_sanity_checks": false,
         });
-        let response = self.unchecked(METHOD, params).await?;
+        let response = self.call_unchecked(METHOD, params).await?;
         let is_set = |flag: &str| response[flag] == true;
         if response["status"] == "Failed" {
             let flags = FLAGS.iter().filter(|(name, _)| is_set(name));
@@ -251,7 +249,7 @@ impl Daemon {
         let mut entries = Vec::new();
         for chunk in ids.chunks(TRANSACTIONS_MAX) {
             let params = json!({"txs_hashes": chunk, "decode_as_json": false, "prune": true});
-            let found: Found = self.call(GET_TRANSACTIONS, params).await?;
+            let found: TransactionsResponse = self.call(GET_TRANSACTIONS, params).await?;
             for id in chunk {
                 let entry = found.txs.iter().find(|entry| entry.tx_hash == *id);
                 if entry.is_none() && !found.missed_tx.contains(id) {

@@ -36,7 +36,7 @@ pub struct MemberStatus {
 
 impl Health {
     /// Evaluates a poll result without considering the other members.
-    pub(super) fn of(poll: &Result<Info, ChainError>, network: Network) -> Self {
+    pub(super) fn from_poll(poll: &Result<Info, ChainError>, network: Network) -> Self {
         match poll {
             Err(error) => Self::Unreachable(error.clone()),
             Ok(info) if info.network != network => Self::WrongNetwork(info.network),

@@ -105,11 +105,11 @@ impl RegtestDaemon {
         let height = self.client.tip().await?.height.checked_sub(depth).ok_or_else(too_deep)?;
         let mut parent = self.client.header_by_height(height).await?.ok_or_else(too_deep)?.hash;
         let emitted = self.client.coinbase_sum(0, height + 1).await?.emission_atomic;
-        let mut left = u64::MAX - u64::try_from(emitted).unwrap_or(u64::MAX);
+        let mut remaining_supply = u64::MAX - u64::try_from(emitted).unwrap_or(u64::MAX);
         let mut ids = Vec::new();
         for _ in 0..=depth {
-            let reward = (left >> EMISSION_SHIFT).max(TAIL_EMISSION_ATOMIC);
-            left = left.saturating_sub(reward);
+            let reward = (remaining_supply >> EMISSION_SHIFT).max(TAIL_EMISSION_ATOMIC);
+            remaining_supply = remaining_supply.saturating_sub(reward);
             parent = self.add_empty_block(parent, reward, to).await?;
             ids.push(parent);
         }

@@ -20,7 +20,7 @@ fn encoded(prefix: u8, spend: &[u8], view: &[u8]) -> String {
 }
 
 #[test]
-fn all_kinds_are_payees() {
+fn all_address_kinds_are_valid_payees() {
     let addresses = MoneroAddresses::new(Network::Regtest);
     for (name, kind) in [
         ("10/7", AddressKind::Standard),
@@ -35,7 +35,7 @@ fn all_kinds_are_payees() {
 }
 
 #[test]
-fn errors_name_the_cause() {
+fn address_errors_identify_the_cause() {
     let good = regtest::address(1);
     let (text, spend, view) = (good.as_str(), &good.spend_key, &good.view_key);
     let other = if &text[50..51] == "2" { '3' } else { '2' };
@@ -104,7 +104,7 @@ fn version_1_signs_the_plain_hash() {
 }
 
 #[test]
-fn the_coin_survives_the_ledger() {
+fn coin_definition_round_trips() {
     let coin = crate::coin();
     assert_eq!(coin.params.currency.amount(600_000_000_000_u64).to_string(), "0.6 XMR");
     assert_eq!(Coin::from_definition(&coin.to_definition()), Some(coin));

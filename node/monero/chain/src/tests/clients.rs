@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Script, daemon, response};
+use super::{ScriptedTransport, daemon, response};
 use crate::daemon::{BlockOutcome, BlockStatus, KeyImageStatus, RejectionFlag};
 use crate::daemon::{SendOutcome, TransactionStatus};
 use crate::wallet::{Payee, Priority, TransferKind, code};
@@ -19,7 +19,7 @@ fn block(header: &str) -> Block {
 }
 
 #[tokio::test]
-async fn a_busy_daemon_is_never_believed() {
+async fn busy_daemon_responses_are_errors() {
     let busy = daemon(&["06/1", "06/2", "06/3", "06/4", "06/5"]);
     assert!(!busy.info().await.unwrap().is_synchronized);
     for error in [
@@ -33,7 +33,7 @@ async fn a_busy_daemon_is_never_believed() {
 }
 
 #[tokio::test]
-async fn only_the_main_chain_accepts_a_block() {
+async fn block_is_accepted_only_if_in_main_chain() {
     let (ours, sibling) = (block("04/5"), block("04/3"));
     let submit =
         async |names: &[&str], block: &Block| daemon(names).submit_block(block).await.unwrap();
@@ -45,7 +45,7 @@ async fn only_the_main_chain_accepts_a_block() {
 }
 
 #[tokio::test]
-async fn headers_must_fit_the_request() {
+async fn headers_must_match_the_request() {
     let id = block("04/3").id;
     assert!(daemon(&["04/3"]).header_by_hash(id).await.unwrap().is_orphan);
     assert!(daemon(&["04/5"]).header_by_hash(id).await.is_err());
@@ -60,16 +60,16 @@ async fn headers_must_fit_the_request() {
 }
 
 #[tokio::test]
-async fn a_fork_is_reported_whatever_else_changes() {
+async fn unsupported_fork_is_reported_despite_missing_fields() {
     let fork = json!({"result": {"status": "OK", "blocktemplate_blob": "1111"}});
-    let daemon = Daemon::new(Script::new("a", [fork, response("02/5")]));
+    let daemon = Daemon::new(ScriptedTransport::new("a", [fork, response("02/5")]));
     let address = regtest::address(1);
     assert_eq!(daemon.block_template(&address).await.unwrap_err().unsupported_fork(), Some(17));
     assert_eq!(daemon.block_template(&address).await.unwrap_err().code(), Some(-12));
 }
 
 #[tokio::test]
-async fn transactions_are_judged_by_flags_and_state() {
+async fn transaction_outcomes_follow_flags_and_state() {
     for (name, outcome) in [
         ("12/3", SendOutcome::Accepted),
         ("12/4", SendOutcome::AlreadyKnown),
@@ -95,7 +95,7 @@ async fn transactions_are_judged_by_flags_and_state() {
 }
 
 #[tokio::test]
-async fn only_the_clients_own_calls_are_forwarded() {
+async fn only_allowed_calls_are_forwarded() {
     let daemon = daemon(&["01/1", "12/1", "01/1"]);
     for (path, body) in [
         ("/stop_daemon", "{}"),
@@ -117,7 +117,7 @@ async fn only_the_clients_own_calls_are_forwarded() {
 
 #[tokio::test]
 async fn the_wallet_builds_without_sending() {
-    let script = Script::new("w", ["11/1", "11/1", "14/3"].map(response));
+    let script = ScriptedTransport::new("w", ["11/1", "11/1", "14/3"].map(response));
     let wallet = Wallet::new(script.clone(), Network::Regtest);
     let build = async |amount_atomic, count| {
         let address = regtest::address(1);
@@ -139,7 +139,7 @@ async fn the_wallet_builds_without_sending() {
 #[tokio::test]
 async fn the_wallet_reports_its_state() {
     let names = ["10/1", "10/15", "10/17", "10/18", "13/1", "13/18"];
-    let wallet = Wallet::new(Script::new("w", names.map(response)), Network::Regtest);
+    let wallet = Wallet::new(ScriptedTransport::new("w", names.map(response)), Network::Regtest);
     assert_eq!(wallet.balance().await.unwrap_err().code(), Some(code::NOT_OPEN));
     assert_eq!(wallet.balance().await.unwrap().unlocked_atomic, 70_368_609_960_000);
     assert_eq!(wallet.tip_height().await, Ok(91));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Script, response};
+use super::{ScriptedTransport, response};
 use crate::daemon::SendOutcome;
 use crate::daemon_set::Health;
 use crate::{Daemon, DaemonSet, Failure, Hash, Network, TransportError};
@@ -20,7 +20,7 @@ fn info(changes: Value) -> Value {
     info
 }
 
-async fn polled(scripts: &[Arc<Script>]) -> DaemonSet {
+async fn polled(scripts: &[Arc<ScriptedTransport>]) -> DaemonSet {
     let daemons = scripts.iter().map(|script| Daemon::new(script.clone()));
     let set = DaemonSet::new(Network::Mainnet, daemons.collect());
     assert!(set.healthy().is_empty());
@@ -39,7 +39,7 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
         ("restricted", json!({"outgoing_connections_count": 0, "restricted": true})),
         ("good", json!({})),
     ]
-    .map(|(name, changes)| Script::new(name, [info(changes)]));
+    .map(|(name, changes)| ScriptedTransport::new(name, [info(changes)]));
     let set = polled(&scripts).await;
     let health = || set.statuses().into_iter().map(|member| member.health).collect::<Vec<_>>();
     let foreign = Health::WrongNetwork(Network::Stagenet);
@@ -56,7 +56,10 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
     assert!(set.query(fees).await.is_ok());
 
     let changes = set.subscribe();
-    set.set_members(vec![Daemon::new(scripts[3].clone()), Daemon::new(Script::new("new", []))]);
+    set.set_members(vec![
+        Daemon::new(scripts[3].clone()),
+        Daemon::new(ScriptedTransport::new("new", [])),
+    ]);
     assert!(changes.has_changed().unwrap());
     assert_eq!(health(), [Health::Healthy, Health::Unchecked]);
     set.poll().await;
@@ -65,9 +68,9 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
 
 /// A payout must not be abandoned while any daemon may have its transaction.
 #[tokio::test]
-async fn an_unknown_outcome_beats_a_rejection() {
+async fn unknown_outcome_takes_precedence_over_rejection() {
     let scripts = [("a", 100), ("b", 100), ("lagging", 50)]
-        .map(|(name, height)| Script::new(name, [info(json!({"height": height}))]));
+        .map(|(name, height)| ScriptedTransport::new(name, [info(json!({"height": height}))]));
     let set = polled(&scripts).await;
     let send = async |results: [&str; 3]| {
         for (script, result) in scripts.iter().zip(results) {
@@ -87,11 +90,11 @@ async fn an_unknown_outcome_beats_a_rejection() {
 }
 
 #[tokio::test]
-async fn a_restricted_daemon_does_not_keep_the_others_from_flushing_a_transaction() {
+async fn flush_continues_past_restricted_daemon() {
     let denied = json!({"error": {"code": -32601, "message": "Method not found"}});
     let flushed = json!({"result": {"status": "OK"}});
     let scripts = [("restricted", denied), ("open", flushed)]
-        .map(|(name, response)| Script::new(name, [info(json!({})), response]));
+        .map(|(name, response)| ScriptedTransport::new(name, [info(json!({})), response]));
     let set = polled(&scripts).await;
     let error = set.flush_transaction(Hash([7; 32])).await.unwrap_err();
     assert_eq!(error.endpoint, "daemon restricted");

@@ -15,16 +15,16 @@ async fn call(url: &str, path: &str) -> Result<Bytes, TransportError> {
 
 /// Never responds. Pausing the clock once the request has arrived makes it jump to the client's
 /// timeout.
-async fn silent() {
+async fn never_respond() {
     tokio::time::pause();
     std::future::pending().await
 }
 
 #[tokio::test]
-async fn errors_say_whether_the_request_may_have_been_executed() -> anyhow::Result<()> {
+async fn errors_report_whether_request_may_have_executed() -> anyhow::Result<()> {
     let router = Router::new()
         .route("/xmr/json_rpc", post(|| async { "{}" }))
-        .route("/silent", post(silent))
+        .route("/silent", post(never_respond))
         .route("/large", post(|| async { vec![0_u8; RESPONSE_BYTES_MAX + 1] }))
         .route("/proxy", post(|| async { StatusCode::GATEWAY_TIMEOUT }))
         .route("/login", post(|| async { StatusCode::UNAUTHORIZED }));

@@ -51,22 +51,27 @@ fn a_payment_is_accepted_only_for_its_payees_and_amounts() {
     for built in data["built"].as_array().unwrap() {
         let (blob, secret) = (bytes(&built["blob"]), bytes(&built["key"]));
         let verify = |payees: &[Payee]| verify_payment(&blob, &secret, payees, &key);
-        let right = payees(built);
-        let payment = verify(&right).unwrap();
+        let expected_payees = payees(built);
+        let payment = verify(&expected_payees).unwrap();
         assert_eq!(payment.id.0.to_vec(), bytes(&built["id"]));
         assert_eq!(payment.key_images[0].0.to_vec(), bytes(&built["input"]));
         assert_eq!(Some(payment.fee_atomic), built["fee"].as_u64());
         assert_eq!(crate::payment::fee_atomic(&blob), built["fee"].as_u64());
 
-        assert_eq!(verify(&right[1..]), Err("it pays someone else as well"));
-        let mut wrong = [right.clone(), right.clone(), right.clone(), right.clone()];
+        assert_eq!(verify(&expected_payees[1..]), Err("it pays someone else as well"));
+        let mut wrong = [
+            expected_payees.clone(),
+            expected_payees.clone(),
+            expected_payees.clone(),
+            expected_payees.clone(),
+        ];
         wrong[0][0].amount_atomic += 1;
         wrong[1][0].address = regtest::address(1);
         wrong[2][0].address = address(&data["same_keys_other_id"]);
-        wrong[3].push(right[0].clone());
+        wrong[3].push(expected_payees[0].clone());
         for payees in wrong {
             assert_eq!(verify(&payees), Err("it has different payees or amounts"));
         }
-        assert!(verify_payment(&blob[..200], &secret, &right, &key).is_err());
+        assert!(verify_payment(&blob[..200], &secret, &expected_payees, &key).is_err());
     }
 }

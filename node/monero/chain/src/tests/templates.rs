@@ -19,7 +19,7 @@ fn with_block(block: &monero::Block) -> RawTemplate {
 }
 
 #[test]
-fn a_block_has_the_id_that_the_daemon_gave_it() {
+fn block_id_matches_daemon() {
     let submitted =
         hex::decode(recorded("03/1")["request"]["params"][0].as_str().unwrap()).unwrap();
     let (mut blank, offset) = (submitted.clone(), raw("02/2").reserved_offset);
@@ -78,8 +78,8 @@ fn hashes_are_little_endian_and_the_limit_is_exact() {
     below[..20].fill(0xff);
     at[20] = 1;
     assert!(difficulty(1 << 96).is_met_by(&below) && !difficulty(1 << 96).is_met_by(&at));
-    assert_eq!(Difficulty::of_hash(&at), difficulty((1 << 96) - 1));
-    assert_eq!(Difficulty::of_hash(&[0; 32]), difficulty(u128::MAX));
+    assert_eq!(Difficulty::from_hash(&at), difficulty((1 << 96) - 1));
+    assert_eq!(Difficulty::from_hash(&[0; 32]), difficulty(u128::MAX));
     assert!(Difficulty::MIN.is_met_by(&[0xff; 32]));
     assert_eq!(hex::encode(difficulty(256).target()), "ffffffffffffff00");
 }

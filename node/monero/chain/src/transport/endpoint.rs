@@ -36,10 +36,10 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
-    pub(super) fn parse(given: &str, login: Option<Login>) -> Result<Self, InvalidEndpoint> {
+    pub(super) fn parse(raw_url: &str, login: Option<Login>) -> Result<Self, InvalidEndpoint> {
         let invalid = |problem: &str| InvalidEndpoint(problem.to_owned());
         let malformed = || invalid("expected http://host:port or https://host:port");
-        let url = Url::parse(given.trim()).map_err(|_| malformed())?;
+        let url = Url::parse(raw_url.trim()).map_err(|_| malformed())?;
         let (Some(host), Some(port), "http" | "https") =
             (url.host_str(), url.port_or_known_default(), url.scheme())
         else {

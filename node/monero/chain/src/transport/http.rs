@@ -89,8 +89,10 @@ impl HttpTransport {
         let stream = TcpStream::connect(&self.endpoint.authority).await?;
         stream.set_nodelay(true)?;
         match &self.endpoint.tls {
-            Some((tls, name)) => Connection::over(tls.connect(name.clone(), stream).await?).await,
-            None => Connection::over(stream).await,
+            Some((tls, name)) => {
+                Connection::from_stream(tls.connect(name.clone(), stream).await?).await
+            }
+            None => Connection::from_stream(stream).await,
         }
     }
 
@@ -136,7 +138,7 @@ impl Transport for HttpTransport {
 }
 
 impl Connection {
-    async fn over<S>(stream: S) -> std::io::Result<Self>
+    async fn from_stream<S>(stream: S) -> std::io::Result<Self>
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {

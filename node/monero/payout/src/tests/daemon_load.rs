@@ -27,9 +27,9 @@ struct State {
 }
 
 #[derive(Default)]
-struct Forking(Mutex<State>);
+struct ForkingDaemon(Mutex<State>);
 
-impl Transport for Forking {
+impl Transport for ForkingDaemon {
     fn name(&self) -> &str {
         "forking"
     }
@@ -56,28 +56,28 @@ impl Transport for Forking {
             state.tip = state.next_tip.take().unwrap_or(state.tip);
             let request: Value = serde_json::from_slice(&body).unwrap();
             let spent = json!(KeyImage([state.tip; 32]));
-            let wanted = request["key_images"].as_array().unwrap().iter();
-            let statuses = Vec::from_iter(wanted.map(|it| u8::from(*it == spent)));
+            let requested = request["key_images"].as_array().unwrap().iter();
+            let statuses = Vec::from_iter(requested.map(|it| u8::from(*it == spent)));
             let response = json!({"status": "OK", "spent_status": statuses});
             Ok(response.to_string().into())
         })
     }
 }
 
-struct Scene {
-    chain: Arc<Forking>,
+struct Fixture {
+    chain: Arc<ForkingDaemon>,
     daemons: DaemonSet,
     ledger: Arc<Ledger>,
     cache: KeyImageCache,
 }
 
-impl Scene {
+impl Fixture {
     /// Creates a fixture with three open payouts, whose anchors are 1 to 3.
     async fn new() -> Self {
-        let (chain, ledger) = (Arc::new(Forking::default()), Ledger::new(&address(0)));
+        let (chain, ledger) = (Arc::new(ForkingDaemon::default()), Ledger::new(&address(0)));
         for id in 1..=3 {
             ledger.credit(&address(id), XMR);
-            ledger.done(Body::ReservePayout(ReservePayout {
+            ledger.commit(Body::ReservePayout(ReservePayout {
                 payout_id: id,
                 nonce: id,
                 term: 1,
@@ -96,8 +96,8 @@ impl Scene {
     }
 
     async fn status(&self, number: u8) -> Option<KeyImageStatus> {
-        let (cluster, wanted) = (self.ledger.cluster(), [KeyImage([number; 32])]);
-        let statuses = self.cache.statuses(&self.daemons, &*cluster, &wanted);
+        let (cluster, requested) = (self.ledger.cluster(), [KeyImage([number; 32])]);
+        let statuses = self.cache.statuses(&self.daemons, &*cluster, &requested);
         statuses.await.ok()?.pop()
     }
 
@@ -107,37 +107,37 @@ impl Scene {
 }
 
 #[tokio::test]
-async fn each_tip_costs_one_call_and_a_reorganization_at_the_same_height_is_seen() {
-    let scene = Scene::new().await;
+async fn cache_queries_once_per_tip_and_detects_same_height_reorg() {
+    let fixture = Fixture::new().await;
     // A wallet output that is not an anchor.
-    assert_eq!(scene.status(9).await, Some(Unspent));
+    assert_eq!(fixture.status(9).await, Some(Unspent));
     for (tip, calls) in [(0, 1), (2, 2), (3, 3), (0, 4), (9, 5)] {
-        scene.chain.0.lock().tip = tip;
+        fixture.chain.0.lock().tip = tip;
         for number in [1, 2, 3, 9, 1, 2, 3, 9] {
             let expected = if number == tip { SpentInChain } else { Unspent };
-            assert_eq!(scene.status(number).await, Some(expected), "tip {tip}");
+            assert_eq!(fixture.status(number).await, Some(expected), "tip {tip}");
         }
-        assert_eq!(scene.calls(), calls);
+        assert_eq!(fixture.calls(), calls);
     }
 }
 
 #[tokio::test]
 async fn a_response_is_not_reused_if_the_tip_changed_during_the_call() {
-    let scene = Scene::new().await;
-    scene.chain.0.lock().next_tip = Some(1);
-    assert_eq!(scene.status(1).await, Some(SpentInChain));
-    scene.chain.0.lock().tip = 0;
-    assert_eq!(scene.status(1).await, Some(Unspent));
+    let fixture = Fixture::new().await;
+    fixture.chain.0.lock().next_tip = Some(1);
+    assert_eq!(fixture.status(1).await, Some(SpentInChain));
+    fixture.chain.0.lock().tip = 0;
+    assert_eq!(fixture.status(1).await, Some(Unspent));
 }
 
 #[tokio::test]
-async fn a_call_that_timed_out_is_repeated_only_after_the_next_block() {
-    let scene = Scene::new().await;
-    scene.chain.0.lock().times_out = true;
+async fn timed_out_call_is_retried_only_after_next_block() {
+    let fixture = Fixture::new().await;
+    fixture.chain.0.lock().times_out = true;
     for number in 1..=3 {
-        assert_eq!(scene.status(number).await, None);
+        assert_eq!(fixture.status(number).await, None);
     }
-    assert_eq!(scene.calls(), 1);
-    *scene.chain.0.lock() = State { tip: 1, ..State::default() };
-    assert_eq!(scene.status(1).await, Some(SpentInChain));
+    assert_eq!(fixture.calls(), 1);
+    *fixture.chain.0.lock() = State { tip: 1, ..State::default() };
+    assert_eq!(fixture.status(1).await, Some(SpentInChain));
 }

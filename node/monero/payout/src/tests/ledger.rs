@@ -79,15 +79,15 @@ impl Ledger {
             credits: self.credits.load(Relaxed).into(),
         };
         restored
-            .done(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
+            .commit(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
         Arc::new(restored)
     }
 
     pub(super) fn cluster(&self) -> Arc<dyn Cluster> {
-        CoinCluster::of(self.memory.clone(), coin().params.id)
+        CoinCluster::wrap(self.memory.clone(), coin().params.id)
     }
 
-    pub(super) fn done(&self, body: Body) {
+    pub(super) fn commit(&self, body: Body) {
         assert_eq!(self.propose(body), Outcome::Done);
     }
 
@@ -104,7 +104,7 @@ impl Ledger {
         read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
     }
 
-    pub(super) fn open(&self) -> Vec<Payout> {
+    pub(super) fn open_payouts(&self) -> Vec<Payout> {
         self.view(|view| view.open_payouts())
     }
 
@@ -115,7 +115,7 @@ impl Ledger {
             height,
             ..sample_share(miner.as_str(), 1_000, 10)
         };
-        self.done(record_block(hash, height, share));
+        self.commit(record_block(hash, height, share));
     }
 
     /// Records a block shared equally by more miners than one command can credit, and returns the
@@ -125,7 +125,7 @@ impl Ledger {
         let share = |miner: &String| sample_share(miner, 1, 1_000_000);
         let outcome = self.propose(credit_shares(1, miners[1..].iter().map(share).collect()));
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
-        self.done(record_block(hash, height, share(&miners[0])));
+        self.commit(record_block(hash, height, share(&miners[0])));
         miners
     }
 
@@ -134,11 +134,11 @@ impl Ledger {
         let mut hash = [0xff; 32];
         hash[..8].copy_from_slice(&self.credits.fetch_add(1, Relaxed).to_be_bytes());
         self.record(hash, 1, miner);
-        self.done(settle_block(hash, amount_atomic, 1));
+        self.commit(settle_block(hash, amount_atomic, 1));
     }
 
     pub(super) fn pause(&self, paused: bool) {
-        self.done(Body::PausePayouts(PausePayouts {
+        self.commit(Body::PausePayouts(PausePayouts {
             paused,
             reason: "test".into(),
             ..PausePayouts::default()
@@ -146,7 +146,7 @@ impl Ledger {
     }
 
     pub(super) fn hold(&self, miner: &Address, is_held: bool) {
-        self.done(Body::HoldAddress(HoldAddress {
+        self.commit(Body::HoldAddress(HoldAddress {
             miner: miner.to_string(),
             is_held,
             reason: "test".into(),
@@ -156,7 +156,7 @@ impl Ledger {
     pub(super) fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
         let mut settings = self.view(|view| view.settings()).unwrap();
         change(&mut settings);
-        self.done(change_settings(settings));
+        self.commit(change_settings(settings));
     }
 
     pub(super) fn begin_next_round(&self) {

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::XMR;
 use super::ledger::Ledger;
-use crate::link::{Call, Link, Order, Response};
+use crate::link::{BuildOrder, Call, Response, WalletLink};
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 
 /// Node 2's wallet server, as called from the node with the given ID.
@@ -26,15 +26,20 @@ impl WalletPeers for Lender {
         vec![2]
     }
 
-    fn ask(&self, _: u64, request: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+    fn request(
+        &self,
+        _: u64,
+        request: Vec<u8>,
+        _: Duration,
+    ) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         Box::pin(async move { self.1.respond(self.0, &request).await })
     }
 }
 
 /// A wallet that denies every call, so that the error proves a call reached it.
-struct Denying;
+struct DenyingWallet;
 
-impl Transport for Denying {
+impl Transport for DenyingWallet {
     fn name(&self) -> &str {
         "denying"
     }
@@ -45,14 +50,14 @@ impl Transport for Denying {
 }
 
 /// A peer that returns the same response to every request.
-struct Fixed(Value);
+struct FixedResponsePeer(Value);
 
-impl WalletPeers for Fixed {
+impl WalletPeers for FixedResponsePeer {
     fn other_members(&self) -> Vec<u64> {
         vec![2]
     }
 
-    fn ask(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+    fn request(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         let response = serde_json::to_vec(&Response::Done(self.0.clone())).unwrap();
         Box::pin(async move { Ok(response) })
     }
@@ -67,7 +72,7 @@ fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
 /// Opens a payout of 1 XMR with a fee budget of 0.01 XMR.
 pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
     ledger.credit(payee, 2 * XMR);
-    ledger.done(Body::ReservePayout(ReservePayout {
+    ledger.commit(Body::ReservePayout(ReservePayout {
         payout_id: 1,
         nonce: 1,
         term: 1,
@@ -84,17 +89,17 @@ pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
 #[tokio::test]
 async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
     let ledger = with_payout(&address(0), &address(1));
-    let reaches_wallet = async |from_node: u64, order: &Order| {
-        let wallet = LocalWallet::new(Wallet::new(Arc::new(Denying), Network::Regtest));
+    let reaches_wallet = async |from_node: u64, order: &BuildOrder| {
+        let wallet = LocalWallet::new(Wallet::new(Arc::new(DenyingWallet), Network::Regtest));
         let server = WalletServer::new(wallet, ledger.cluster());
-        let link = Link::Peer(2, Arc::new(Lender(from_node, server)));
+        let link = WalletLink::Peer(2, Arc::new(Lender(from_node, server)));
         let result = link.call::<Value>(Call::Build(order.clone())).await;
         result.unwrap_err().kind == WalletErrorKind::Denied(401)
     };
-    let right = Order::of(&ledger.open()[0], Priority::Normal);
-    assert!(reaches_wallet(1, &right).await);
-    assert!(!reaches_wallet(3, &right).await);
-    let mut wrong = vec![right.clone(); 5];
+    let valid = BuildOrder::from_payout(&ledger.open_payouts()[0], Priority::Normal);
+    assert!(reaches_wallet(1, &valid).await);
+    assert!(!reaches_wallet(3, &valid).await);
+    let mut wrong = vec![valid.clone(); 5];
     wrong[0].payout_id = 2;
     wrong[1].transfers[0].0 = address(2).to_string();
     wrong[2].transfers[0].1 += 1;
@@ -104,25 +109,25 @@ async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
         assert!(!reaches_wallet(1, order).await, "{order:?}");
     }
     ledger.pause(true);
-    assert!(!reaches_wallet(1, &right).await);
+    assert!(!reaches_wallet(1, &valid).await);
 }
 
 #[tokio::test]
-async fn only_the_leader_may_probe_a_payee_that_is_in_no_payout() {
+async fn only_leader_may_probe_unrecorded_payee() {
     let ledger = with_payout(&address(0), &address(1));
-    let mut order = Order::of(&ledger.open()[0], Priority::Low);
+    let mut order = BuildOrder::from_payout(&ledger.open_payouts()[0], Priority::Low);
     order.transfers = vec![(address(2).to_string(), 1)];
     for (from_node, reaches_wallet) in [(1, true), (3, false)] {
-        let wallet = LocalWallet::new(Wallet::new(Arc::new(Denying), Network::Regtest));
+        let wallet = LocalWallet::new(Wallet::new(Arc::new(DenyingWallet), Network::Regtest));
         let server = WalletServer::new(wallet, ledger.cluster());
-        let link = Link::Peer(2, Arc::new(Lender(from_node, server)));
+        let link = WalletLink::Peer(2, Arc::new(Lender(from_node, server)));
         let error = link.call::<()>(Call::Probe(order.clone())).await.unwrap_err();
         assert_eq!(error.kind == WalletErrorKind::Denied(401), reaches_wallet);
     }
 }
 
 #[tokio::test]
-async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
+async fn peer_transaction_is_accepted_only_if_it_matches_payout() {
     let data = include_str!("../../../chain/testdata/payments.json");
     let data: Value = serde_json::from_str(data).unwrap();
     let parse = |text: &Value| Address::parse(text.as_str().unwrap(), Network::Regtest).unwrap();
@@ -143,12 +148,12 @@ async fn the_borrower_accepts_only_a_transaction_that_pays_the_payout() {
             pool_address: pool.clone(),
             cluster: ledger.cluster(),
             wallet: None,
-            peers: Some(Arc::new(Fixed(response))),
+            peers: Some(Arc::new(FixedResponsePeer(response))),
             view_key: Some(view_key.clone()),
             fee_priority: Priority::Low,
         };
         let wallet = (payouts.into_coin().peer_wallets)().remove(0);
-        let result = wallet.build(&ledger.open()[0], 0).await;
+        let result = wallet.build(&ledger.open_payouts()[0], 0).await;
         assert_eq!(result.is_ok(), is_accepted, "{index}: {:?}", result.err());
     }
 }

@@ -10,62 +10,61 @@ use raftpool_payout::testing::PENDING_BLOCKS_MAX;
 use raftpool_payout::{AlarmKind, PayoutPoint};
 
 use super::XMR;
-use super::world::World;
+use super::fixture::PayoutFixture;
 use crate::PAYOUT_STABILITY_BLOCKS;
 
 /// Every crash point is reachable with Monero, so a new one fails this test until a stage reaches
 /// it.
 #[tokio::test]
-async fn leaders_that_die_at_each_point_settle_blocks_and_pay_each_kind_of_address_once()
--> Result<()> {
-    let mut world = World::start().await?;
-    world.kills.lock().extend(PayoutPoint::ALL);
-    world.fee_priority = Priority::Normal;
-    settle_blocks(&mut world).await?;
-    pay_each_kind_of_address(&mut world).await?;
-    cancel_a_payout_and_pause_for_an_unknown_spend(&mut world).await?;
-    credit_a_fee_recipient(&mut world).await?;
-    let is_done = async |world: &World| Ok(world.kills.lock().is_empty());
-    world.wait("a death at every point", is_done).await?;
-    assert!(world.ledger.view(|view| view.verify()).is_empty());
+async fn blocks_settle_and_payouts_execute_once_despite_leader_crashes() -> Result<()> {
+    let mut fixture = PayoutFixture::start().await?;
+    fixture.crash_points.lock().extend(PayoutPoint::ALL);
+    fixture.fee_priority = Priority::Normal;
+    settle_blocks(&mut fixture).await?;
+    pay_each_kind_of_address(&mut fixture).await?;
+    cancel_a_payout_and_pause_for_an_unknown_spend(&mut fixture).await?;
+    credit_a_fee_recipient(&mut fixture).await?;
+    let is_done = async |fixture: &PayoutFixture| Ok(fixture.crash_points.lock().is_empty());
+    fixture.wait("a death at every point", is_done).await?;
+    assert!(fixture.ledger.view(|view| view.verify()).is_empty());
     Ok(())
 }
 
-async fn settle_blocks(world: &mut World) -> Result<()> {
-    world.ledger.pause(true);
-    let (pool, standard) = (world.pool.address().clone(), world.payees.address().clone());
+async fn settle_blocks(fixture: &mut PayoutFixture) -> Result<()> {
+    fixture.ledger.pause(true);
+    let (pool, standard) = (fixture.pool.address().clone(), fixture.payees.address().clone());
     let integrated = integrated_address(&standard, 7);
-    let found = world.find_block(&pool, &standard).await?;
-    world.ledger.done(Body::OrphanBlock(OrphanBlock {
+    let found = fixture.find_block(&pool, &standard).await?;
+    fixture.ledger.commit(Body::OrphanBlock(OrphanBlock {
         hash: found.to_vec(),
         reason: "by mistake".into(),
         keeps_weights: true,
         is_manual: false,
     }));
-    world.find_block(&pool, &integrated).await?;
-    let foreign = world.find_block(&regtest::address(0), &standard).await?;
-    world.find_block(&pool, &standard).await?;
-    world.chain.reorganize(1, &regtest::address(0)).await?;
-    world.ledger.record([7; 32], 5, &standard);
+    fixture.find_block(&pool, &integrated).await?;
+    let foreign = fixture.find_block(&regtest::address(0), &standard).await?;
+    fixture.find_block(&pool, &standard).await?;
+    fixture.chain.reorganize(1, &regtest::address(0)).await?;
+    fixture.ledger.record([7; 32], 5, &standard);
     // Only the last of these blocks is recorded. Each miner's part of it is below the payout
     // threshold.
-    world.chain.generate(6, &pool).await?;
-    let shared = world.chain.client().tip().await?;
-    let miners = world.ledger.record_shared(shared.hash.0, shared.height);
-    world.mine(BLOCKS_FOR_RINGS - 6).await?;
-    let is_done = async |world: &World| {
-        let ledger = &world.ledger;
+    fixture.chain.generate(6, &pool).await?;
+    let shared = fixture.chain.client().tip().await?;
+    let miners = fixture.ledger.record_shared(shared.hash.0, shared.height);
+    fixture.mine(BLOCKS_FOR_RINGS - 6).await?;
+    let is_done = async |fixture: &PayoutFixture| {
+        let ledger = &fixture.ledger;
         let (maturing, strays) = ledger.view(|it| Ok((it.blocks_maturing()?, it.stray_blocks()?)));
         let is_distributed = ledger.view(|it| it.blocks_undistributed()).is_empty();
-        let alarms = world.service().status().alarms;
+        let alarms = fixture.service().status().alarms;
         let is_alarmed = alarms.iter().any(|it| it.kind == AlarmKind::ForeignMiner);
         let is_only_foreign = maturing.len() == 1 && maturing[0].hash == foreign;
         Ok(is_only_foreign && strays.len() == 5 && is_distributed && is_alarmed)
     };
-    let what = "3 settled, 2 orphaned, 1 foreign and 5 stray blocks";
-    world.wait(what, is_done).await?;
-    let reward = world.chain.client().header_by_hash(Hash(found)).await?;
-    let block = world.ledger.view(|view| view.block(&found)).unwrap();
+    let description = "3 settled, 2 orphaned, 1 foreign and 5 stray blocks";
+    fixture.wait(description, is_done).await?;
+    let reward = fixture.chain.client().header_by_hash(Hash(found)).await?;
+    let block = fixture.ledger.view(|view| view.block(&found)).unwrap();
     assert!(block.is_reopened);
     assert!(
         matches!(block.status, BlockStatus::Settled { amount_atomic, .. }
@@ -75,68 +74,68 @@ async fn settle_blocks(world: &mut World) -> Result<()> {
     // The fee is 1 %.
     let part = (shared.reward_atomic - shared.reward_atomic / 100) / miners.len() as u64;
     for address in &miners {
-        let miner = world.ledger.view(|view| view.miner(address)).unwrap();
+        let miner = fixture.ledger.view(|view| view.miner(address)).unwrap();
         assert!(miner.balance_atomic.abs_diff(part) <= 1, "{miner:?}");
     }
     Ok(())
 }
 
-async fn pay_each_kind_of_address(world: &mut World) -> Result<()> {
-    let pool = world.pool.address().clone();
+async fn pay_each_kind_of_address(fixture: &mut PayoutFixture) -> Result<()> {
+    let pool = fixture.pool.address().clone();
     for _ in 0..16 {
-        let subaddress = world.payees.create_subaddress().await?;
-        world.ledger.credit(&subaddress, XMR);
+        let subaddress = fixture.payees.create_subaddress().await?;
+        fixture.ledger.credit(&subaddress, XMR);
     }
-    world.ledger.credit(&integrated_address(&pool, 1), 2 * XMR);
-    world.ledger.pause(false);
-    world.wait_until_sent().await?;
-    let open = world.ledger.open();
+    fixture.ledger.credit(&integrated_address(&pool, 1), 2 * XMR);
+    fixture.ledger.pause(false);
+    fixture.wait_until_sent().await?;
+    let open = fixture.ledger.open_payouts();
     let sizes = Vec::from_iter(open.iter().map(|payout| payout.payees.len()));
     assert_eq!(sizes, [14, 1, 3]);
     for payout in &open {
         assert_eq!(payout.variants.len(), 1);
-        world.check_priority(payout, 0, Priority::Normal).await?;
+        fixture.check_priority(payout, 0, Priority::Normal).await?;
     }
 
     // The first of these blocks includes all three payouts.
-    world.mine(PAYOUT_STABILITY_BLOCKS + 10).await?;
-    world.check_paid_once(18).await?;
-    assert_eq!(world.check_transaction_keys().await?, 2);
+    fixture.mine(PAYOUT_STABILITY_BLOCKS + 10).await?;
+    fixture.check_paid_once(18).await?;
+    assert_eq!(fixture.check_transaction_keys().await?, 2);
     let variants = open.iter().flat_map(|payout| &payout.variants);
     let fees: u64 = variants.map(|variant| variant.fee_atomic).sum();
-    let is_sampled = async |world: &World| {
-        let samples = world.ledger.view(|view| view.network_samples());
+    let is_sampled = async |fixture: &PayoutFixture| {
+        let samples = fixture.ledger.view(|view| view.network_samples());
         Ok(samples.iter().any(|sample| sample.fees_atomic == fees))
     };
-    world.wait("a sample with the fees", is_sampled).await
+    fixture.wait("a sample with the fees", is_sampled).await
 }
 
-async fn cancel_a_payout_and_pause_for_an_unknown_spend(world: &mut World) -> Result<()> {
-    let (payee, ledger) = (regtest::address(1), world.ledger.clone());
+async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixture) -> Result<()> {
+    let (payee, ledger) = (regtest::address(1), fixture.ledger.clone());
     // The payout stays unsigned while it awaits approval.
     ledger.change_settings(|settings| settings.payout_approval_above_atomic = Some(1));
     ledger.credit(&payee, XMR);
     ledger.begin_next_round();
-    let is_open = async |world: &World| Ok(!world.ledger.open().is_empty());
-    world.wait("a reservation", is_open).await?;
-    let id = ledger.open()[0].id;
+    let is_open = async |fixture: &PayoutFixture| Ok(!fixture.ledger.open_payouts().is_empty());
+    fixture.wait("a reservation", is_open).await?;
+    let id = ledger.open_payouts()[0].id;
     ledger.hold(&payee, true);
-    let is_closed = async |world: &World| Ok(world.ledger.open().is_empty());
-    world.wait("a cancellation", is_closed).await?;
+    let is_closed = async |fixture: &PayoutFixture| Ok(fixture.ledger.open_payouts().is_empty());
+    fixture.wait("a cancellation", is_closed).await?;
     let payout = ledger.view(|view| view.payout(id)).unwrap();
     assert!(matches!(payout.status, PayoutStatus::Released { .. }));
 
     let transfer = Payee { address: regtest::address(2), amount_atomic: XMR };
-    let wallet = world.pool.client();
+    let wallet = fixture.pool.client();
     let spend = wallet.build_transaction(&[transfer], Priority::Low).await?;
-    let daemon = world.chain.client();
+    let daemon = fixture.chain.client();
     daemon.send_raw_transaction(&spend.blob).await?;
-    world.chain.wait_until_relayed(spend.id).await?;
-    world.mine(1).await?;
+    fixture.chain.wait_until_relayed(spend.id).await?;
+    fixture.mine(1).await?;
     ledger.hold(&payee, false);
     let pause_reason = || ledger.view(|view| view.payouts_paused());
-    let is_paused = async |_: &World| Ok(pause_reason().is_some());
-    world.wait("a pause", is_paused).await?;
+    let is_paused = async |_: &PayoutFixture| Ok(pause_reason().is_some());
+    fixture.wait("a pause", is_paused).await?;
     assert!(pause_reason().unwrap().contains(&spend.id.to_string()));
     assert_eq!(ledger.view(|view| view.next_payout_id()), id + 1);
     let miner = ledger.view(|view| view.miner(payee.as_str())).unwrap();
@@ -144,84 +143,85 @@ async fn cancel_a_payout_and_pause_for_an_unknown_spend(world: &mut World) -> Re
     Ok(())
 }
 
-async fn credit_a_fee_recipient(world: &mut World) -> Result<()> {
-    let (recipient, ledger) = (regtest::address(3).to_string(), world.ledger.clone());
+async fn credit_a_fee_recipient(fixture: &mut PayoutFixture) -> Result<()> {
+    let (recipient, ledger) = (regtest::address(3).to_string(), fixture.ledger.clone());
     let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
     ledger.change_settings(|settings| {
         settings.fee_recipients_bps.insert(recipient.clone(), 10_000);
     });
     let miner = || ledger.view(|view| view.miner(&recipient));
-    let is_credited = async |_: &World| Ok(miner().is_some());
-    world.wait("the fees to be credited", is_credited).await?;
+    let is_credited = async |_: &PayoutFixture| Ok(miner().is_some());
+    fixture.wait("the fees to be credited", is_credited).await?;
     assert_eq!(miner().unwrap().balance_atomic, fees_atomic);
     Ok(())
 }
 
 #[tokio::test]
 async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks() -> Result<()> {
-    let mut world = World::start().await?;
+    let mut fixture = PayoutFixture::start().await?;
     let other = regtest::address(0);
-    world.ledger.pause(true);
-    world.chain.generate(6, world.pool.address()).await?;
-    world.mine(BLOCKS_FOR_RINGS - 6).await?;
+    fixture.ledger.pause(true);
+    fixture.chain.generate(6, fixture.pool.address()).await?;
+    fixture.mine(BLOCKS_FOR_RINGS - 6).await?;
     for _ in 0..14 {
-        let subaddress = world.payees.create_subaddress().await?;
-        world.ledger.credit(&subaddress, XMR);
+        let subaddress = fixture.payees.create_subaddress().await?;
+        fixture.ledger.credit(&subaddress, XMR);
     }
-    world.kill_wallet_in_next_build().await?;
-    world.wait_until_sent().await?;
-    assert_eq!(world.key_image_calls(), 1, "the tip has not changed");
-    world.mine(1).await?;
-    world.chain.reorganize(1, &other).await?;
-    world.wait_until_sent().await?;
-    world.mine(11).await?;
-    let is_executed = async |world: &World| {
-        let last = world.service().status().payouts;
+    fixture.kill_wallet_in_next_build().await?;
+    fixture.wait_until_sent().await?;
+    assert_eq!(fixture.key_image_calls(), 1, "the tip has not changed");
+    fixture.mine(1).await?;
+    fixture.chain.reorganize(1, &other).await?;
+    fixture.wait_until_sent().await?;
+    fixture.mine(11).await?;
+    let is_executed = async |fixture: &PayoutFixture| {
+        let last = fixture.service().status().payouts;
         Ok(last.is_some_and(|it| it.step.to_string().contains("stable")))
     };
-    world.wait("the leader to see it", is_executed).await?;
+    fixture.wait("the leader to see it", is_executed).await?;
     // One call for each tip at which the transaction may have been moving from the mempool to a
     // block.
-    assert!(world.key_image_calls() <= 4, "{}", world.key_image_calls());
+    assert!(fixture.key_image_calls() <= 4, "{}", fixture.key_image_calls());
 
     // The first payout's 16 outputs are unlocked now, so this ring includes some of them.
-    world.ledger.credit(world.payees.address(), XMR);
-    world.ledger.begin_next_round();
-    world.wait_until_sent().await?;
-    world.mine(8).await?;
-    let before = world.ledger.open();
+    fixture.ledger.credit(fixture.payees.address(), XMR);
+    fixture.ledger.begin_next_round();
+    fixture.wait_until_sent().await?;
+    fixture.mine(8).await?;
+    let before = fixture.ledger.open_payouts();
     assert_eq!(before.len(), 2);
     assert!(before.iter().all(|payout| payout.variants.len() == 1));
 
-    world.stop_leader().await;
+    fixture.stop_leader().await;
     // The fee budgets do not cover this priority, which must not prevent the replacement.
-    world.fee_priority = Priority::Elevated;
-    world.chain.reorganize(19, &other).await?;
+    fixture.fee_priority = Priority::Elevated;
+    fixture.chain.reorganize(19, &other).await?;
     // Both transactions are back in the mempool, although only the first is still valid.
-    let is_pending = async |world: &World| {
-        let last = world.service().status().payouts;
+    let is_pending = async |fixture: &PayoutFixture| {
+        let last = fixture.service().status().payouts;
         Ok(last.is_some_and(|it| it.step.to_string().ends_with("is waiting for a block")))
     };
-    world.wait("the leader to see them", is_pending).await?;
+    fixture.wait("the leader to see them", is_pending).await?;
     // Mine empty blocks so that the valid transaction is evicted too.
     for _ in 0..PENDING_BLOCKS_MAX {
-        world.chain.reorganize(0, &other).await?;
+        fixture.chain.reorganize(0, &other).await?;
     }
-    let is_replaced = async |world: &World| Ok(world.ledger.open()[1].variants.len() > 1);
-    world.wait("a replacement", is_replaced).await?;
-    world.wait_until_sent().await?;
-    let after = world.ledger.open();
+    let is_replaced =
+        async |fixture: &PayoutFixture| Ok(fixture.ledger.open_payouts()[1].variants.len() > 1);
+    fixture.wait("a replacement", is_replaced).await?;
+    fixture.wait_until_sent().await?;
+    let after = fixture.ledger.open_payouts();
     let variants = Vec::from_iter(after.iter().map(|payout| payout.variants.len()));
     assert_eq!(variants, [1, 2]);
-    world.check_priority(&after[1], 1, Priority::Low).await?;
+    fixture.check_priority(&after[1], 1, Priority::Low).await?;
     for variant in &after[1].variants {
         let key_images = raftpool_monero_chain::daemon::spent_key_images(&variant.tx).unwrap();
         assert!(key_images.iter().any(|it| it.0 == before[1].inputs[0]));
     }
 
-    world.mine(PAYOUT_STABILITY_BLOCKS).await?;
-    assert_eq!(world.ledger.open().len(), 2, "19 blocks are not enough");
-    world.mine(1).await?;
-    world.check_paid_once(15).await?;
-    world.check_transaction_keys().await.map(drop)
+    fixture.mine(PAYOUT_STABILITY_BLOCKS).await?;
+    assert_eq!(fixture.ledger.open_payouts().len(), 2, "19 blocks are not enough");
+    fixture.mine(1).await?;
+    fixture.check_paid_once(15).await?;
+    fixture.check_transaction_keys().await.map(drop)
 }

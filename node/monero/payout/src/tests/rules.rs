@@ -7,8 +7,8 @@ use raftpool_monero_chain::regtest::{address, integrated_address};
 use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{Hash, KeyImage, Network};
 
-use crate::link::Order;
-use crate::rules::{fitting, own_transfer_atomic, select, weight_min};
+use crate::link::BuildOrder;
+use crate::rules::{own_transfer_atomic, payees_per_transaction, select_inputs, weight_min};
 
 pub(super) fn output(number: u64, amount_atomic: u64, height: u64) -> Output {
     let mut id = [0; 32];
@@ -29,7 +29,7 @@ fn an_integrated_address_is_paid_alone_and_one_output_stays_free() {
     let alone = (integrated_address(&address(1), 1).to_string(), 1);
     let fit = |payees: &[&(String, u64)]| {
         let payees: Vec<_> = payees.iter().copied().cloned().collect();
-        fitting(&payees, Network::Regtest)
+        payees_per_transaction(&payees, Network::Regtest)
     };
     assert_eq!(fit(&[&plain; 15]), 14);
     assert_eq!(fit(&[&alone, &plain]), 1);
@@ -44,15 +44,15 @@ fn only_stable_outputs_are_chosen_whether_frozen_or_not() {
     let request = InputRequest { amount_atomic: 11, anchor: None, taken: &taken };
     let spendable_atomic = 10;
     let short = Selection::Short { spendable_atomic };
-    assert_eq!(select(request, &outputs, 100), short);
+    assert_eq!(select_inputs(request, &outputs, 100), short);
 }
 
 #[test]
-fn the_pool_pays_itself_to_force_the_anchor_or_to_split_its_change() {
+fn own_transfer_forces_anchor_or_splits_change() {
     let own = |amounts: &[u64], inputs: usize| {
         let numbered = (0..).zip(amounts);
         let outputs: Vec<_> = numbered.map(|(n, amount)| output(n, *amount, 1)).collect();
-        let order = Order {
+        let order = BuildOrder {
             payout_id: 1,
             transfers: vec![("miner".to_owned(), 100)],
             inputs: outputs[..inputs].iter().map(|it| it.key_image).collect(),
@@ -70,7 +70,7 @@ fn the_pool_pays_itself_to_force_the_anchor_or_to_split_its_change() {
 }
 
 #[test]
-fn the_estimate_is_just_below_the_weights_of_the_real_wallet() {
+fn weight_estimate_is_just_below_real_weights() {
     for (payees, real) in [(1, 1_507), (2, 2_095), (3, 2_301)] {
         let estimate = weight_min(1, payees);
         assert!((real * 9 / 10..=real).contains(&estimate), "{estimate}");

@@ -9,8 +9,8 @@ use raftpool_ledger::command::{OrphanBlock, command::Body};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, Transport, TransportError};
-use raftpool_payout::testing::{Alarms, BlockSettler, Context, ControlLoop, alarms_of};
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutParts};
+use raftpool_payout::testing::{Alarms, BlockSettler, Context, ControlLoop, new_alarms};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutDeps};
 use serde_json::{Value, json};
 
 use super::ledger::Ledger;
@@ -18,9 +18,9 @@ use crate::link::Response;
 use crate::{MoneroPayouts, WalletPeers};
 
 /// A daemon that reports every block as outside its main chain.
-struct Orphaning(String);
+struct OrphaningDaemon(String);
 
-impl Transport for Orphaning {
+impl Transport for OrphaningDaemon {
     fn name(&self) -> &str {
         &self.0
     }
@@ -42,7 +42,7 @@ impl Transport for Orphaning {
 }
 
 fn daemon(number: usize) -> Daemon {
-    Daemon::new(Arc::new(Orphaning(number.to_string())))
+    Daemon::new(Arc::new(OrphaningDaemon(number.to_string())))
 }
 
 /// Node 2, whose wallet provides this view key.
@@ -53,7 +53,7 @@ impl WalletPeers for Peer {
         vec![2]
     }
 
-    fn ask(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+    fn request(&self, _: u64, _: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         let key = self.0.lock().clone();
         let response = key.map(|key| serde_json::to_vec(&Response::Done(key)).unwrap());
         Box::pin(async move { response.ok_or_else(|| "this node has no wallet".to_owned()) })
@@ -91,16 +91,16 @@ impl Leader {
             fee_priority: crate::Priority::Low,
             view_key: None,
         };
-        let parts = PayoutParts {
+        let parts = PayoutDeps {
             cluster: ledger.cluster(),
             clock: ledger.clone(),
             coin: payouts.into_coin(),
             registry: prometheus::Registry::new(),
             step_hook: None,
         };
-        let config = PayoutConfig { sighting_gap: Duration::ZERO, ..PayoutConfig::default() };
+        let config = PayoutConfig { observation_gap: Duration::ZERO, ..PayoutConfig::default() };
         let ctx = Arc::new(Context::new(config, parts).unwrap());
-        let alarms = Arc::new(alarms_of("blocks", &ctx));
+        let alarms = Arc::new(new_alarms("blocks", &ctx));
         Self { ledger, daemons, peer, settler: BlockSettler::new(ctx, alarms.clone()), alarms }
     }
 
@@ -122,7 +122,7 @@ impl Leader {
 }
 
 #[tokio::test]
-async fn orphaning_takes_an_own_daemon_and_in_a_cluster_a_second_one() {
+async fn orphaning_requires_local_daemon_and_second_one_in_cluster() {
     for (own, borrowed, nodes, problem) in [
         (1, 0, 1, None),
         (1, 1, 3, None),
@@ -138,7 +138,7 @@ async fn orphaning_takes_an_own_daemon_and_in_a_cluster_a_second_one() {
 
 /// Covers both remedies in `ops/runbooks/DaemonsDisagree.md` for a cluster with a single daemon.
 #[tokio::test]
-async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the_operator() {
+async fn second_daemon_or_operator_unblocks_orphaning() {
     for adds_daemon in [true, false] {
         let mut leader = Leader::new(1, 0, 3).await;
         let cause = "a second opinion is required";
@@ -148,7 +148,7 @@ async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the
             leader.daemons.poll().await;
         } else {
             // The command that `raftpool block discard` proposes.
-            leader.ledger.done(Body::OrphanBlock(OrphanBlock {
+            leader.ledger.commit(Body::OrphanBlock(OrphanBlock {
                 hash: vec![7; 32],
                 reason: "the explorer shows another block".into(),
                 keeps_weights: true,
@@ -165,7 +165,7 @@ async fn a_lost_block_with_a_single_daemon_is_orphaned_by_a_second_daemon_or_the
 }
 
 #[tokio::test]
-async fn a_block_that_waits_for_the_view_key_raises_an_alarm_until_a_wallet_provides_it() {
+async fn missing_view_key_raises_alarm_until_wallet_provides_it() {
     let mut leader = Leader::new(1, 1, 2).await;
     let key = leader.peer.0.lock().take();
     let cause = "view key: the wallet of node 2: this node has no wallet";

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_coin::payout::{
-    Answer, ChainBlock, ChainInfo, Daemon, DaemonError, Execution, Input, InputRequest,
-    OutputSource, PayoutChain, PayoutCoin, Selection, SignedTransaction, Slots, SyncStatus, Wallet,
+    ChainBlock, ChainInfo, Daemon, DaemonError, Execution, Input, InputRequest, OutputSource,
+    PayoutChain, PayoutCoin, Selection, SignedTransaction, Slots, SubmitStatus, SyncStatus, Wallet,
     WalletError, WalletSpend,
 };
 use raftpool_ledger::cluster::BoxFuture;
@@ -16,13 +16,13 @@ use raftpool_ledger::view::Payout;
 use raftpool_monero_chain::regtest::{address, integrated_address};
 use raftpool_monero_chain::wallet::Output;
 use raftpool_monero_chain::{Address, KeyImage, Network, coin};
-use raftpool_payout::testing::{Context, ControlLoop, PayoutDriver, alarms_of};
-use raftpool_payout::{PayoutConfig, PayoutParts};
+use raftpool_payout::testing::{Context, ControlLoop, PayoutDriver, new_alarms};
+use raftpool_payout::{PayoutConfig, PayoutDeps};
 
 use super::XMR;
 use super::ledger::Ledger;
 use super::rules::output;
-use crate::link::Order;
+use crate::link::BuildOrder;
 use crate::rules;
 
 const BLOCKS_PER_DAY: u64 = 720;
@@ -33,7 +33,7 @@ const FEE_PER_WEIGHT: u64 = 20_000;
 struct State {
     height: u64,
     outputs: Vec<Output>,
-    numbers: u64,
+    output_count: u64,
     /// The inputs and the pool's new outputs of each signed transaction.
     built: HashMap<[u8; 32], (Vec<KeyImage>, Vec<u64>)>,
     pending: Vec<[u8; 32]>,
@@ -42,8 +42,8 @@ struct State {
 
 impl State {
     fn next(&mut self, amount_atomic: u64) -> Output {
-        self.numbers += 1;
-        output(self.numbers, amount_atomic, self.height)
+        self.output_count += 1;
+        output(self.output_count, amount_atomic, self.height)
     }
 
     fn mine(&mut self) {
@@ -63,13 +63,13 @@ impl State {
 }
 
 #[derive(Clone)]
-struct Simulated(Arc<Mutex<State>>, Address);
+struct SimulatedChain(Arc<Mutex<State>>, Address);
 
 fn ok<'a, T: Send + 'a, E: Send + 'a>(value: T) -> BoxFuture<'a, Result<T, E>> {
     Box::pin(ready(Ok(value)))
 }
 
-impl PayoutChain for Simulated {
+impl PayoutChain for SimulatedChain {
     fn params(&self) -> CoinParams {
         coin().params
     }
@@ -88,10 +88,10 @@ impl PayoutChain for Simulated {
     fn daemons(&self) -> Arc<dyn Daemon> {
         Arc::new(self.clone())
     }
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         Vec::new()
     }
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
         Vec::new()
     }
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
@@ -101,26 +101,29 @@ impl PayoutChain for Simulated {
             lacks_peers: false,
         })
     }
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         self.0.lock().pending.push(tx.try_into().unwrap());
-        ok((Answer::Taken, String::new()))
+        ok((SubmitStatus::Accepted, String::new()))
     }
     fn check_payee(&self, _: &str) -> Result<(), String> {
         Ok(())
     }
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
-        rules::fitting(payees, Network::Regtest)
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
+        rules::payees_per_transaction(payees, Network::Regtest)
     }
 }
 
-impl OutputSource for Simulated {
+impl OutputSource for SimulatedChain {
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
         let state = self.0.lock();
         ok(state.outputs.iter().all(|it| it.key_image.0 != input))
     }
 }
 
-impl Daemon for Simulated {
+impl Daemon for SimulatedChain {
     fn name(&self) -> String {
         "daemon".to_owned()
     }
@@ -148,7 +151,7 @@ impl Daemon for Simulated {
     }
 }
 
-impl Wallet for Simulated {
+impl Wallet for SimulatedChain {
     fn name(&self) -> String {
         "wallet".to_owned()
     }
@@ -186,13 +189,14 @@ impl Wallet for Simulated {
         payout: &'a Payout,
         _: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
-        let (mut state, order) = (self.0.lock(), Order::of(payout, crate::Priority::Low));
+        let (mut state, order) =
+            (self.0.lock(), BuildOrder::from_payout(payout, crate::Priority::Low));
         let mut change = Vec::from_iter(rules::own_transfer_atomic(&order, &state.outputs));
         let weight = rules::weight_min(order.inputs.len(), order.transfers.len() + change.len());
         let fee_atomic = weight * FEE_PER_WEIGHT;
-        let bound = state.outputs.iter();
-        let bound = bound.filter(|it| order.inputs.contains(&it.key_image));
-        let total: u64 = bound.map(|it| it.amount_atomic).sum();
+        let inputs = state.outputs.iter();
+        let inputs = inputs.filter(|it| order.inputs.contains(&it.key_image));
+        let total: u64 = inputs.map(|it| it.amount_atomic).sum();
         let paid: u64 = order.transfers.iter().map(|(_, amount)| *amount).sum();
         let own: u64 = change.iter().sum();
         change.push(total - paid - own - fee_atomic);
@@ -212,7 +216,7 @@ impl Wallet for Simulated {
         request: InputRequest<'a>,
     ) -> BoxFuture<'a, Result<Selection, WalletError>> {
         let state = self.0.lock();
-        ok(rules::select(request, &state.outputs, state.height))
+        ok(rules::select_inputs(request, &state.outputs, state.height))
     }
 }
 
@@ -229,8 +233,8 @@ async fn a_thousand_payees_are_paid_within_a_day() {
     }
     let funds = state.next(120 * XMR);
     (state.outputs, state.height) = (vec![funds], 100);
-    let chain = Simulated(Arc::new(Mutex::new(state)), address(0));
-    let parts = PayoutParts {
+    let chain = SimulatedChain(Arc::new(Mutex::new(state)), address(0));
+    let parts = PayoutDeps {
         cluster: ledger.cluster(),
         clock: ledger.clone(),
         coin: PayoutCoin {
@@ -242,7 +246,7 @@ async fn a_thousand_payees_are_paid_within_a_day() {
         step_hook: None,
     };
     let ctx = Arc::new(Context::new(PayoutConfig::default(), parts).unwrap());
-    let alarms = Arc::new(alarms_of("payouts", &ctx));
+    let alarms = Arc::new(new_alarms("payouts", &ctx));
     let mut driver = PayoutDriver::new(ctx, alarms);
     let mut step = None;
     for _ in 0..BLOCKS_PER_DAY {

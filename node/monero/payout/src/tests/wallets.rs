@@ -16,14 +16,14 @@ use serde_json::{Value, json};
 
 use super::ledger::Ledger;
 use super::lending::reserve;
-use crate::link::{Call, Order};
+use crate::link::{BuildOrder, Call};
 use crate::rules::weight_min;
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers};
 
 /// A transport that returns the same response to every request.
-struct Fixed(Value);
+struct FixedTransport(Value);
 
-impl Transport for Fixed {
+impl Transport for FixedTransport {
     fn name(&self) -> &str {
         "fixed"
     }
@@ -35,14 +35,19 @@ impl Transport for Fixed {
 
 /// A peer that records its latest request and fails.
 #[derive(Default)]
-struct Recording(Mutex<Value>);
+struct RecordingPeer(Mutex<Value>);
 
-impl WalletPeers for Recording {
+impl WalletPeers for RecordingPeer {
     fn other_members(&self) -> Vec<u64> {
         vec![2]
     }
 
-    fn ask(&self, _: u64, request: Vec<u8>, _: Duration) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+    fn request(
+        &self,
+        _: u64,
+        request: Vec<u8>,
+        _: Duration,
+    ) -> BoxFuture<'_, Result<Vec<u8>, String>> {
         *self.0.lock() = serde_json::from_slice(&request).unwrap();
         Box::pin(async { Err("recorded".to_owned()) })
     }
@@ -55,7 +60,7 @@ async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPa
     let data: Value = serde_json::from_str(data).unwrap();
     let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
     let ledger = Ledger::with_version(&pool, version);
-    let daemon = Fixed(json!({"result": {
+    let daemon = FixedTransport(json!({"result": {
         "status": "OK", "nettype": "fakechain", "height": 100, "synchronized": true,
         "top_block_hash": Hash([1; 32]), "wide_difficulty": "0x1",
         "incoming_connections_count": 0, "outgoing_connections_count": 0,
@@ -79,7 +84,7 @@ async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPa
 }
 
 #[tokio::test]
-async fn a_peer_builds_at_the_estimated_priority_or_at_the_highest_within_the_budget() {
+async fn peer_builds_at_estimated_priority_capped_by_budget() {
     use Priority::{Elevated, Low, Normal};
     // The budget of 0.01 XMR covers a normal fee but not an elevated one.
     for (version, configured, estimated, built) in [
@@ -90,29 +95,29 @@ async fn a_peer_builds_at_the_estimated_priority_or_at_the_highest_within_the_bu
     ] {
         let (ledger, mut payouts) = payouts(version, configured).await;
         reserve(&ledger, &address(1));
-        let peer = Arc::new(Recording::default());
+        let peer = Arc::new(RecordingPeer::default());
         payouts.peers = Some(peer.clone());
         let wallet = (payouts.into_coin().peer_wallets)().remove(0);
         let transfers = [(address(1).to_string(), 1)];
         let estimate = wallet.estimate_fee_atomic(&transfers, &[]).await;
         let expected = RATES[estimated as usize - 1] * weight_min(1, 1);
         assert_eq!(estimate, Ok(expected), "{version} {configured:?}");
-        assert!(wallet.build(&ledger.open()[0], 0).await.is_err());
+        assert!(wallet.build(&ledger.open_payouts()[0], 0).await.is_err());
         assert_eq!(peer.0.lock()["Build"]["priority"], json!(built));
     }
 }
 
 #[test]
-fn an_order_of_a_released_leader_has_the_lowest_priority() {
+fn order_without_priority_defaults_to_lowest() {
     let order = json!({"payout_id": 1, "transfers": [], "inputs": [], "fee_budget_atomic": 5});
     let call = serde_json::from_value(json!({"Build": order})).unwrap();
-    assert!(matches!(call, Call::Build(Order { priority: Priority::Low, .. })));
+    assert!(matches!(call, Call::Build(BuildOrder { priority: Priority::Low, .. })));
 }
 
 #[tokio::test]
-async fn a_wallet_that_cannot_refresh_is_offline_with_its_own_error() {
+async fn refresh_failure_reports_offline_with_wallet_error() {
     let message = "Unexpected hard fork version v16 at height 1";
-    let wallet = Fixed(json!({"error": {"code": -1, "message": message}}));
+    let wallet = FixedTransport(json!({"error": {"code": -1, "message": message}}));
     let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
     let (_, mut payouts) = payouts(WALLET_VERSION, Priority::Low).await;
     payouts.wallet = Some(LocalWallet::new(wallet));

@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn with_room_for_two_datasets_the_next_is_built_in_advance() {
+    fn next_dataset_is_prebuilt_if_two_fit() {
         assert_eq!(step(Auto, &[fast(Current), light(Next)], 3000), Some(Build(1, Normal)));
         assert_eq!(step(Auto, &[fast(Current), fast(Previous)], 900), None);
         let expired = Slot { time_in_role: PREVIOUS_DATASET_LIFETIME, ..fast(Previous) };
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn with_room_for_one_dataset_it_is_replaced_at_the_seed_change() {
+    fn dataset_is_replaced_at_seed_change_if_only_one_fits() {
         for mode in [Auto, Fast] {
             assert_eq!(step(mode, &[fast(Current), light(Next)], 800), None);
             assert_eq!(step(mode, &[light(Current), fast(Previous)], 800), Some(Release(1)));
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_pressure_releases_the_least_important_dataset_without_rebuilding_it() {
+    fn memory_pressure_releases_lowest_priority_dataset() {
         assert_eq!(step(Fast, &[fast(Current), fast(Next)], 255), Some(Release(1)));
         assert_eq!(step(Fast, &[fast(Current)], 255), None);
         assert_eq!(step(Auto, &[fast(Current)], 256), None);

@@ -8,7 +8,7 @@ use super::plan::{self, Slot, Step};
 use super::{Event, ServeError, spawn};
 use crate::engine::{self, Engine, EngineError, Pages};
 use crate::memory::{self, Memory};
-use crate::protocol::{Report, describe};
+use crate::protocol::{Report, format_error_chain};
 use crate::seeds::{Role, Seeds};
 use crate::{Mode, Seed};
 
@@ -18,7 +18,7 @@ const DATASET_NICE: i32 = 10;
 const DATASET_RETRY_DELAY: Duration = Duration::from_secs(600);
 
 /// The result of a background thread.
-pub(super) enum Built {
+pub(super) enum BuildResult {
     SelfTest(Result<(), EngineError>),
     Cache(Seed, Result<Engine, EngineError>),
     Dataset(Seed, Pages, Result<Engine, EngineError>),
@@ -51,7 +51,7 @@ impl Store {
     pub(super) fn start(mode: Mode, events: SyncSender<Event>) -> Result<Self, ServeError> {
         let is_jit = engine::is_jit_usable();
         spawn("self-test", &events, move || {
-            Event::Built(Built::SelfTest(engine::self_test(is_jit)))
+            Event::Built(BuildResult::SelfTest(engine::self_test(is_jit)))
         })?;
         Ok(Self {
             mode,
@@ -84,20 +84,20 @@ impl Store {
 
     /// Stores a result, unless its seed was dropped in the meantime. Every failure is fatal except
     /// that of a dataset, because light mode still works without one.
-    pub(super) fn finish(&mut self, built: Built) -> Result<(), EngineError> {
+    pub(super) fn finish(&mut self, built: BuildResult) -> Result<(), EngineError> {
         match built {
-            Built::SelfTest(result) => {
+            BuildResult::SelfTest(result) => {
                 result?;
                 self.is_self_tested = true;
             }
-            Built::Cache(seed, result) => {
+            BuildResult::Cache(seed, result) => {
                 self.is_building_cache = false;
                 let engine = result?;
                 if let Some(entry) = self.entry(&seed) {
                     entry.light = Some(Arc::new(engine));
                 }
             }
-            Built::Dataset(seed, pages, result) => {
+            BuildResult::Dataset(seed, pages, result) => {
                 self.is_building_dataset = false;
                 self.dataset_failure = None;
                 match (result, self.entry(&seed)) {
@@ -105,7 +105,7 @@ impl Store {
                     (Ok(_), None) => {}
                     (Err(_), _) if pages == Pages::Huge => self.have_huge_pages_failed = true,
                     (Err(error), _) => {
-                        self.dataset_failure = Some((Instant::now(), describe(&error)))
+                        self.dataset_failure = Some((Instant::now(), format_error_chain(&error)))
                     }
                 }
             }
@@ -169,7 +169,7 @@ impl Store {
         let (seed, is_jit) = (entry.seed, self.is_jit);
         self.is_building_cache = true;
         spawn("cache", &self.events, move || {
-            Event::Built(Built::Cache(seed, Engine::light(&seed, is_jit, pages)))
+            Event::Built(BuildResult::Cache(seed, Engine::light(&seed, is_jit, pages)))
         })
     }
 
@@ -182,7 +182,7 @@ impl Store {
         spawn("dataset", &self.events, move || {
             // On Linux this affects only the calling thread. A failure is harmless.
             let _ = rustix::process::setpriority_process(None, DATASET_NICE);
-            Event::Built(Built::Dataset(seed, pages, light.to_fast(pages)))
+            Event::Built(BuildResult::Dataset(seed, pages, light.to_fast(pages)))
         })
     }
 }

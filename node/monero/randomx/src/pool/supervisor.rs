@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 
 use super::{HashError, Launcher, Shared};
 use crate::protocol::{
-    REPORT_INTERVAL, Report, RequestKind, ResponseKind, SeedList, Start, VERSION, describe,
+    REPORT_INTERVAL, Report, RequestKind, ResponseKind, SeedList, Start, VERSION,
+    format_error_chain,
 };
 use crate::{Hash, Mode};
 
@@ -145,7 +146,7 @@ fn reap(child: Option<Child>, failure: &Failure) -> String {
     });
     match (failure, exit) {
         (Failure::Exited, Some(exit)) => format!("{failure} ({exit})"),
-        _ => describe(failure),
+        _ => format_error_chain(failure),
     }
 }
 

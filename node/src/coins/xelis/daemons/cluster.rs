@@ -7,15 +7,15 @@ use std::time::Duration;
 use raftpool_chain::broadcast::{self, Recipient};
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Daemon,
-    DaemonSet, Execution, Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockAnswer,
-    SubmitTransactionAnswer, SyncStatus, Template,
+    DaemonSet, Execution, Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockResponse,
+    SubmitTransactionResponse, SyncStatus, Template,
 };
 use tokio::task::JoinSet;
 use tokio::time;
 
-use super::kind::Kind;
-use super::others::Others;
-use crate::coins::AskPeers;
+use super::call_kind::CallKind;
+use super::remotes::RemoteDaemons;
+use crate::coins::PeerRpc;
 
 /// Broadcast without delay, because any node's daemons may be the only well-connected ones.
 const NO_HEAD_START: Duration = Duration::ZERO;
@@ -28,7 +28,7 @@ const THIS_NODE: u64 = 0;
 /// On a node without other members, this behaves like its [`DaemonSet`] alone.
 pub struct ClusterDaemons {
     local: Arc<DaemonSet>,
-    others: Others,
+    remotes: RemoteDaemons,
     /// The node that provided the latest template.
     template_from: AtomicU64,
     /// Dropping this stops the probe task.
@@ -41,13 +41,13 @@ impl ClusterDaemons {
     /// # Panics
     ///
     /// Panics outside of a tokio runtime.
-    pub fn start(local: Arc<DaemonSet>, peers: Arc<dyn AskPeers>, network: Network) -> Arc<Self> {
-        let others = Others::new(peers, network);
+    pub fn start(local: Arc<DaemonSet>, peers: Arc<dyn PeerRpc>, network: Network) -> Arc<Self> {
+        let remotes = RemoteDaemons::new(peers, network);
         let mut probing = JoinSet::new();
-        probing.spawn(others.clone().probe());
+        probing.spawn(remotes.clone().probe());
         Arc::new(Self {
             local,
-            others,
+            remotes,
             template_from: AtomicU64::new(THIS_NODE),
             _probing: probing,
         })
@@ -60,32 +60,32 @@ impl ClusterDaemons {
     /// result. If no node responds, the error is that of this node's daemons.
     async fn read<'a, T>(
         &'a self,
-        kind: Kind,
+        kind: CallKind,
         is_known: fn(&T) -> bool,
-        ask: impl Fn(Arc<dyn Daemon>) -> BoxFuture<'a, Result<T, ChainError>>,
+        query: impl Fn(Arc<dyn Daemon>) -> BoxFuture<'a, Result<T, ChainError>>,
     ) -> Result<(u64, T), ChainError> {
-        let asking = ask(self.local.clone());
-        let others = self.others.in_order();
-        let local = if others.is_empty() {
-            asking.await
+        let local_query = query(self.local.clone());
+        let remotes = self.remotes.in_order();
+        let local = if remotes.is_empty() {
+            local_query.await
         } else {
             // Hung local daemons must not block the fallback to other nodes.
-            let answer = time::timeout(kind.timeout, asking).await;
-            answer.unwrap_or_else(|_| Err(kind.timed_out(&*self.local)))
+            let response = time::timeout(kind.timeout, local_query).await;
+            response.unwrap_or_else(|_| Err(kind.timed_out(&*self.local)))
         };
         let problem = match local {
-            Ok(answer) => return Ok((THIS_NODE, answer)),
+            Ok(response) => return Ok((THIS_NODE, response)),
             Err(problem) => problem,
         };
         let mut unknown = None;
-        for node_id in others {
+        for node_id in remotes {
             let method = kind.method;
-            match ask(self.others.daemon(node_id)).await {
-                Ok(answer) if is_known(&answer) => {
-                    self.others.prefer(node_id);
-                    return Ok((node_id, answer));
+            match query(self.remotes.daemon(node_id)).await {
+                Ok(response) if is_known(&response) => {
+                    self.remotes.prefer(node_id);
+                    return Ok((node_id, response));
                 }
-                Ok(answer) => unknown = unknown.or(Some((node_id, answer))),
+                Ok(response) => unknown = unknown.or(Some((node_id, response))),
                 Err(error) => {
                     tracing::debug!(node_id, method, %error, "daemon request through another node \
                                                               failed")
@@ -97,7 +97,7 @@ impl ClusterDaemons {
 
     async fn read_template(&self, pool: &Address) -> Result<Template, ChainError> {
         let (from, template) = self
-            .read(Kind::TEMPLATE, always, |daemon| {
+            .read(CallKind::TEMPLATE, always, |daemon| {
                 Box::pin(async move { daemon.template(pool).await })
             })
             .await?;
@@ -115,36 +115,36 @@ impl ClusterDaemons {
     }
 
     /// Returns all recipients of a block or transaction broadcast.
-    fn recipients(&self, others: Vec<u64>) -> Vec<Recipient> {
+    fn recipients(&self, remotes: Vec<u64>) -> Vec<Recipient> {
         let local = Recipient {
             daemon: self.local.clone(),
             is_trusted: !self.local.healthy_daemons().is_empty(),
         };
-        let others = others.into_iter().map(|node_id| Recipient {
-            daemon: self.others.daemon(node_id),
-            is_trusted: self.others.has_answered_lately(node_id),
+        let remotes = remotes.into_iter().map(|node_id| Recipient {
+            daemon: self.remotes.daemon(node_id),
+            is_trusted: self.remotes.is_responsive(node_id),
         });
-        std::iter::once(local).chain(others).collect()
+        std::iter::once(local).chain(remotes).collect()
     }
 
-    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
-        let others = self.others.in_order();
-        if others.is_empty() {
+    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockResponse, ChainError> {
+        let remotes = self.remotes.in_order();
+        if remotes.is_empty() {
             return self.local.submit_block(header).await;
         }
-        broadcast::block(self.recipients(others), NO_HEAD_START, header, |_, _| {})
+        broadcast::block(self.recipients(remotes), NO_HEAD_START, header, |_, _| {})
             .await
-            .unwrap_or_else(|| Err(nobody()))
+            .unwrap_or_else(|| Err(no_recipients()))
     }
 
-    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionAnswer, ChainError> {
-        let others = self.others.in_order();
-        if others.is_empty() {
+    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionResponse, ChainError> {
+        let remotes = self.remotes.in_order();
+        if remotes.is_empty() {
             return self.local.submit_transaction(tx).await;
         }
-        broadcast::transaction(self.recipients(others), NO_HEAD_START, tx, |_, _| {})
+        broadcast::transaction(self.recipients(remotes), NO_HEAD_START, tx, |_, _| {})
             .await
-            .unwrap_or_else(|| Err(nobody()))
+            .unwrap_or_else(|| Err(no_recipients()))
     }
 }
 
@@ -153,7 +153,7 @@ fn always<T>(_: &T) -> bool {
 }
 
 /// Unreachable in practice, because this node's own daemons are always among the recipients.
-fn nobody() -> ChainError {
+fn no_recipients() -> ChainError {
     ChainError::NoHealthyDaemon { problems: Vec::new() }
 }
 
@@ -164,15 +164,16 @@ impl ChainReader for ClusterDaemons {
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         Box::pin(async {
-            let read = self
-                .read(Kind::INFO, always, |daemon| Box::pin(async move { daemon.info().await }));
+            let read = self.read(CallKind::INFO, always, |daemon| {
+                Box::pin(async move { daemon.info().await })
+            });
             Ok(read.await?.1)
         })
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
         Box::pin(async {
-            let read = self.read(Kind::SYNC_STATUS, always, |daemon| {
+            let read = self.read(CallKind::SYNC_STATUS, always, |daemon| {
                 Box::pin(async move { daemon.sync_status().await })
             });
             Ok(read.await?.1)
@@ -181,7 +182,7 @@ impl ChainReader for ClusterDaemons {
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
         Box::pin(async move {
-            let read = self.read(Kind::BLOCK, Option::is_some, |daemon| {
+            let read = self.read(CallKind::BLOCK, Option::is_some, |daemon| {
                 Box::pin(async move { daemon.block(hash).await })
             });
             Ok(read.await?.1)
@@ -203,7 +204,7 @@ impl MiningDaemon for ClusterDaemons {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         Box::pin(self.send_block(header))
     }
 }
@@ -215,7 +216,7 @@ impl PayoutDaemon for ClusterDaemons {
         last_topoheight: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
         Box::pin(async move {
-            let read = self.read(Kind::ORDERED_BLOCKS, always, |daemon| {
+            let read = self.read(CallKind::ORDERED_BLOCKS, always, |daemon| {
                 Box::pin(
                     async move { daemon.ordered_blocks(first_topoheight, last_topoheight).await },
                 )
@@ -226,7 +227,7 @@ impl PayoutDaemon for ClusterDaemons {
 
     fn nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
         Box::pin(async move {
-            let read = self.read(Kind::NONCE, always, |daemon| {
+            let read = self.read(CallKind::NONCE, always, |daemon| {
                 Box::pin(async move { daemon.nonce(account).await })
             });
             Ok(read.await?.1)
@@ -235,7 +236,7 @@ impl PayoutDaemon for ClusterDaemons {
 
     fn stable_nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
         Box::pin(async move {
-            let read = self.read(Kind::STABLE_NONCE, always, |daemon| {
+            let read = self.read(CallKind::STABLE_NONCE, always, |daemon| {
                 Box::pin(async move { daemon.stable_nonce(account).await })
             });
             Ok(read.await?.1)
@@ -247,13 +248,13 @@ impl PayoutDaemon for ClusterDaemons {
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         Box::pin(self.send_transaction(tx))
     }
 
     fn execution(&self, tx: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
         Box::pin(async move {
-            let read = self.read(Kind::EXECUTION, Option::is_some, |daemon| {
+            let read = self.read(CallKind::EXECUTION, Option::is_some, |daemon| {
                 Box::pin(async move { daemon.execution(tx).await })
             });
             Ok(read.await?.1)
@@ -263,7 +264,7 @@ impl PayoutDaemon for ClusterDaemons {
     fn is_pending(&self, tx: Hash) -> BoxFuture<'_, Result<bool, ChainError>> {
         Box::pin(async move {
             let is_known = |is_pending: &bool| *is_pending;
-            let read = self.read(Kind::IS_PENDING, is_known, |daemon| {
+            let read = self.read(CallKind::IS_PENDING, is_known, |daemon| {
                 Box::pin(async move { daemon.is_pending(tx).await })
             });
             Ok(read.await?.1)
@@ -271,26 +272,26 @@ impl PayoutDaemon for ClusterDaemons {
     }
 
     /// Returns this node's healthy daemons, and each other node whose daemons responded recently.
-    fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
-        let mut opinions = self.local.opinions();
-        for node_id in self.others.in_order() {
-            if self.others.has_answered_lately(node_id) {
-                opinions.push(self.others.daemon(node_id));
+    fn healthy_members(&self) -> Vec<Arc<dyn PayoutDaemon>> {
+        let mut daemons = self.local.healthy_members();
+        for node_id in self.remotes.in_order() {
+            if self.remotes.is_responsive(node_id) {
+                daemons.push(self.remotes.daemon(node_id));
             }
         }
-        opinions
+        daemons
     }
 
     /// Returns this node's unavailable daemons. The other nodes are listed only if none of them is
     /// responsive, so that one node that is down blocks nothing while another one agrees.
-    fn missing_opinions(&self) -> Vec<(String, String)> {
-        let mut missing = self.local.missing_opinions();
-        let others = self.others.in_order();
-        let has_answered = |node_id: &u64| self.others.has_answered_lately(*node_id);
-        if self.local.opinions().len() < 2 && !others.iter().any(has_answered) {
+    fn unhealthy_members(&self) -> Vec<(String, String)> {
+        let mut missing = self.local.unhealthy_members();
+        let remotes = self.remotes.in_order();
+        let is_responsive = |node_id: &u64| self.remotes.is_responsive(*node_id);
+        if self.local.healthy_members().len() < 2 && !remotes.iter().any(is_responsive) {
             let problem = "its daemons have not responded recently";
-            let named = |node_id: &u64| (format!("node {node_id}"), problem.to_owned());
-            missing.extend(others.iter().map(named));
+            let describe = |node_id: &u64| (format!("node {node_id}"), problem.to_owned());
+            missing.extend(remotes.iter().map(describe));
         }
         missing
     }

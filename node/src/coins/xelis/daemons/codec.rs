@@ -4,7 +4,7 @@
 
 use raftpool_chain::{
     Address, BlockHeader, ChainBlock, ChainError, ChainInfo, Execution, Hash, Network,
-    OrderedBlock, SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template,
+    OrderedBlock, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
 };
 use raftpool_pow::Difficulty;
 use raftpool_proto::node as wire;
@@ -17,7 +17,7 @@ use raftpool_proto::node::{
 const TEXT_CHARS_MAX: usize = 1_000;
 
 pub(super) fn write_error(error: &ChainError) -> wire::DaemonError {
-    wire::DaemonError { text: shortened(&error.with_causes()), is_ambiguous: error.is_ambiguous() }
+    wire::DaemonError { text: sanitize(&error.with_causes()), is_ambiguous: error.is_ambiguous() }
 }
 
 pub(super) fn write_info(info: ChainInfo) -> wire::ChainInfo {
@@ -38,7 +38,7 @@ pub(super) fn write_info(info: ChainInfo) -> wire::ChainInfo {
 
 pub(super) fn read_info(info: wire::ChainInfo) -> Result<ChainInfo, String> {
     Ok(ChainInfo {
-        network: info.network.parse::<Network>().map_err(|error| shortened(&error.to_string()))?,
+        network: info.network.parse::<Network>().map_err(|error| sanitize(&error.to_string()))?,
         height: info.height,
         topoheight: info.topoheight,
         stable_height: info.stable_height,
@@ -48,7 +48,7 @@ pub(super) fn read_info(info: wire::ChainInfo) -> Result<ChainInfo, String> {
         block_time_target_ms: info.block_time_target_ms,
         miner_reward_atomic: info.miner_reward_atomic,
         pruned_topoheight: info.pruned_topoheight,
-        version: shortened(&info.version),
+        version: sanitize(&info.version),
     })
 }
 
@@ -96,66 +96,66 @@ pub(super) fn read_template(template: wire::Template, pool: &Address) -> Result<
     })
 }
 
-pub(super) fn write_submit_block(answer: SubmitBlockAnswer) -> wire::SubmitBlockAnswer {
+pub(super) fn write_submit_block(response: SubmitBlockResponse) -> wire::SubmitBlockAnswer {
     use submit_block_answer::Result as Wire;
-    let result = match answer {
-        SubmitBlockAnswer::Accepted => Wire::Accepted(Nothing {}),
-        SubmitBlockAnswer::AlreadyInChain => Wire::AlreadyInChain(Nothing {}),
-        SubmitBlockAnswer::Refused { kind, message } => Wire::Refused(Refusal { kind, message }),
+    let result = match response {
+        SubmitBlockResponse::Accepted => Wire::Accepted(Nothing {}),
+        SubmitBlockResponse::AlreadyInChain => Wire::AlreadyInChain(Nothing {}),
+        SubmitBlockResponse::Rejected { kind, message } => Wire::Refused(Refusal { kind, message }),
     };
     wire::SubmitBlockAnswer { result: Some(result) }
 }
 
 pub(super) fn read_submit_block(
-    answer: wire::SubmitBlockAnswer,
-) -> Result<SubmitBlockAnswer, String> {
+    response: wire::SubmitBlockAnswer,
+) -> Result<SubmitBlockResponse, String> {
     use submit_block_answer::Result as Wire;
-    Ok(match answer.result.ok_or_else(without_content)? {
-        Wire::Accepted(_) => SubmitBlockAnswer::Accepted,
-        Wire::AlreadyInChain(_) => SubmitBlockAnswer::AlreadyInChain,
-        Wire::Refused(refusal) => {
-            let (kind, message) = words(refusal);
-            SubmitBlockAnswer::Refused { kind, message }
+    Ok(match response.result.ok_or_else(empty_response)? {
+        Wire::Accepted(_) => SubmitBlockResponse::Accepted,
+        Wire::AlreadyInChain(_) => SubmitBlockResponse::AlreadyInChain,
+        Wire::Refused(rejection) => {
+            let (kind, message) = sanitize_rejection(rejection);
+            SubmitBlockResponse::Rejected { kind, message }
         }
     })
 }
 
 pub(super) fn write_submit_transaction(
-    answer: SubmitTransactionAnswer,
+    response: SubmitTransactionResponse,
 ) -> wire::SubmitTransactionAnswer {
-    use SubmitTransactionAnswer as Answer;
+    use SubmitTransactionResponse as Answer;
     use submit_transaction_answer::Result as Wire;
-    let result = match answer {
+    let result = match response {
         Answer::Accepted => Wire::Accepted(Nothing {}),
         Answer::AlreadyPending => Wire::AlreadyPending(Nothing {}),
         Answer::AlreadyExecuted => Wire::AlreadyExecuted(Nothing {}),
         Answer::NonceConflict { kind, message } => Wire::NonceConflict(Refusal { kind, message }),
         Answer::TryLater { kind, message } => Wire::TryLater(Refusal { kind, message }),
-        Answer::Refused { kind, message } => Wire::Refused(Refusal { kind, message }),
+        Answer::Rejected { kind, message } => Wire::Refused(Refusal { kind, message }),
     };
     wire::SubmitTransactionAnswer { result: Some(result) }
 }
 
 pub(super) fn read_submit_transaction(
-    answer: wire::SubmitTransactionAnswer,
-) -> Result<SubmitTransactionAnswer, String> {
-    use SubmitTransactionAnswer as Answer;
+    response: wire::SubmitTransactionAnswer,
+) -> Result<SubmitTransactionResponse, String> {
+    use SubmitTransactionResponse as Answer;
     use submit_transaction_answer::Result as Wire;
-    Ok(match answer.result.ok_or_else(without_content)? {
+    Ok(match response.result.ok_or_else(empty_response)? {
         Wire::Accepted(_) => Answer::Accepted,
         Wire::AlreadyPending(_) => Answer::AlreadyPending,
         Wire::AlreadyExecuted(_) => Answer::AlreadyExecuted,
-        Wire::NonceConflict(refusal) => {
-            let (kind, message) = words(refusal);
+        Wire::NonceConflict(rejection) => {
+            let (kind, message) = sanitize_rejection(rejection);
             Answer::NonceConflict { kind, message }
         }
-        Wire::TryLater(refusal) => {
-            let (kind, message) = words(refusal);
+        Wire::TryLater(rejection) => {
+            let (kind, message) = sanitize_rejection(rejection);
             Answer::TryLater { kind, message }
         }
-        Wire::Refused(refusal) => {
-            let (kind, message) = words(refusal);
-            Answer::Refused { kind, message }
+        Wire::Refused(rejection) => {
+            let (kind, message) = sanitize_rejection(rejection);
+            Answer::Rejected { kind, message }
         }
     })
 }
@@ -168,15 +168,15 @@ pub(super) fn write_block(block: Option<ChainBlock>) -> wire::BlockAnswer {
 
 /// Decodes a block, and checks that it has the `requested` hash.
 pub(super) fn read_block(
-    answer: wire::BlockAnswer,
-    asked: Hash,
+    response: wire::BlockAnswer,
+    requested: Hash,
 ) -> Result<Option<ChainBlock>, String> {
-    let block = match answer.result.ok_or_else(without_content)? {
+    let block = match response.result.ok_or_else(empty_response)? {
         block_answer::Result::Known(block) => block,
         block_answer::Result::Unknown(_) => return Ok(None),
     };
     let block = read_chain_block(block)?;
-    if block.hash != asked {
+    if block.hash != requested {
         return Err(format!("received a different block, {}", block.hash));
     }
     Ok(Some(block))
@@ -189,15 +189,15 @@ pub(super) fn write_ordered_blocks(blocks: Vec<ChainBlock>) -> wire::OrderedBloc
 
 /// Decodes blocks, and checks that they cover exactly `first_topoheight` to `last_topoheight`.
 pub(super) fn read_ordered_blocks(
-    answer: wire::OrderedBlocks,
+    response: wire::OrderedBlocks,
     first_topoheight: u64,
     last_topoheight: u64,
 ) -> Result<Vec<ChainBlock>, String> {
-    let asked = first_topoheight..=last_topoheight;
+    let requested = first_topoheight..=last_topoheight;
     let blocks: Vec<ChainBlock> =
-        answer.blocks.into_iter().map(read_chain_block).collect::<Result<_, _>>()?;
+        response.blocks.into_iter().map(read_chain_block).collect::<Result<_, _>>()?;
     let found = blocks.iter().map(|block| block.ordered.map(|ordered| ordered.topoheight));
-    if !found.eq(asked.map(Some)) {
+    if !found.eq(requested.map(Some)) {
         return Err(format!(
             "expected the blocks from topoheight {first_topoheight} to {last_topoheight}"
         ));
@@ -224,7 +224,7 @@ fn read_chain_block(block: wire::ChainBlock) -> Result<ChainBlock, String> {
     Ok(ChainBlock {
         hash: hash(&block.hash)?,
         height: block.height,
-        miner: shortened(&block.miner),
+        miner: sanitize(&block.miner),
         difficulty: difficulty(&block.difficulty)?,
         timestamp_ms: block.timestamp_ms,
         ordered: block.ordered.map(|ordered| OrderedBlock {
@@ -248,8 +248,8 @@ pub(super) fn write_execution(execution: Option<Execution>) -> wire::ExecutionAn
     }
 }
 
-pub(super) fn read_execution(answer: wire::ExecutionAnswer) -> Result<Option<Execution>, String> {
-    match answer.result.ok_or_else(without_content)? {
+pub(super) fn read_execution(response: wire::ExecutionAnswer) -> Result<Option<Execution>, String> {
+    match response.result.ok_or_else(empty_response)? {
         execution_answer::Result::Executed(execution) => Ok(Some(Execution {
             block_hash: hash(&execution.block_hash)?,
             topoheight: execution.topoheight,
@@ -266,7 +266,7 @@ pub(super) fn hash(bytes: &[u8]) -> Result<Hash, String> {
 }
 
 /// Truncates text and removes control characters.
-pub(super) fn shortened(text: &str) -> String {
+pub(super) fn sanitize(text: &str) -> String {
     text.chars().filter(|character| !character.is_control()).take(TEXT_CHARS_MAX).collect()
 }
 
@@ -274,10 +274,10 @@ fn difficulty(bytes: &[u8]) -> Result<Difficulty, String> {
     Difficulty::from_be_bytes(bytes).map_err(|error| error.to_string())
 }
 
-fn words(refusal: Refusal) -> (String, String) {
-    (shortened(&refusal.kind), shortened(&refusal.message))
+fn sanitize_rejection(rejection: Refusal) -> (String, String) {
+    (sanitize(&rejection.kind), sanitize(&rejection.message))
 }
 
-fn without_content() -> String {
+fn empty_response() -> String {
     "the response is empty".to_owned()
 }

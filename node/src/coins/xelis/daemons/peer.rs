@@ -6,7 +6,7 @@ use bytes::Bytes;
 use prost::Message;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
-    Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockAnswer, SubmitTransactionAnswer,
+    Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse,
     SyncStatus, Template,
 };
 use raftpool_proto::node::daemon_request::Call;
@@ -14,12 +14,12 @@ use raftpool_proto::node::daemon_response::Answer;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{DaemonRequest, NodeRequest, NodeResponse, Nothing, TopoheightRange};
-use raftpool_raft::AskError;
+use raftpool_raft::PeerRpcError;
 
+use super::call_kind::CallKind;
 use super::codec;
-use super::kind::Kind;
-use super::standing::Standing;
-use crate::coins::AskPeers;
+use super::peer_health::PeerHealth;
+use crate::coins::PeerRpc;
 
 /// Client for one node's daemons.
 ///
@@ -29,18 +29,18 @@ use crate::coins::AskPeers;
 pub struct PeerDaemon {
     node_id: u64,
     network: Network,
-    peers: Arc<dyn AskPeers>,
-    standing: Arc<Standing>,
+    peers: Arc<dyn PeerRpc>,
+    health: Arc<PeerHealth>,
 }
 
 impl PeerDaemon {
     pub(super) fn new(
         node_id: u64,
         network: Network,
-        peers: Arc<dyn AskPeers>,
-        standing: Arc<Standing>,
+        peers: Arc<dyn PeerRpc>,
+        health: Arc<PeerHealth>,
     ) -> Self {
-        Self { node_id, network, peers, standing }
+        Self { node_id, network, peers, health }
     }
 
     /// Sends a call, and decodes and validates the response with `read`.
@@ -49,38 +49,38 @@ impl PeerDaemon {
         call: Call,
         read: impl FnOnce(Answer) -> Result<T, String>,
     ) -> Result<T, ChainError> {
-        let kind = Kind::from(&call);
+        let kind = CallKind::from(&call);
         let result = self.send_and_read(kind, encode(call), read).await;
         match &result {
-            Ok(_) if kind.is_read => self.standing.note_answer(self.node_id),
+            Ok(_) if kind.is_read => self.health.record_response(self.node_id),
             Ok(_) => {}
-            Err(_) => self.standing.note_failure(self.node_id),
+            Err(_) => self.health.record_failure(self.node_id),
         }
         result
     }
 
     async fn send_and_read<T>(
         &self,
-        Kind { method, timeout, .. }: Kind,
+        CallKind { method, timeout, .. }: CallKind,
         request: Bytes,
         read: impl FnOnce(Answer) -> Result<T, String>,
     ) -> Result<T, ChainError> {
-        let response = match self.peers.ask(self.node_id, request, timeout).await {
+        let response = match self.peers.request(self.node_id, request, timeout).await {
             Ok(response) => response,
             Err(error) => {
-                let problem = codec::shortened(&error.to_string());
-                return Err(self.failed(method, problem, may_be_carried_out(&error)));
+                let problem = codec::sanitize(&error.to_string());
+                return Err(self.failed(method, problem, may_have_executed(&error)));
             }
         };
-        let answer = match decode(response) {
+        let reply = match decode(response) {
             Ok(Answer::Error(error)) => {
-                let problem = codec::shortened(&error.text);
+                let problem = codec::sanitize(&error.text);
                 return Err(self.failed(method, problem, error.is_ambiguous));
             }
-            answer => answer.and_then(read),
+            reply => reply.and_then(read),
         };
         // The node responded, so it may have executed the call.
-        answer.map_err(|problem| self.failed(method, problem, true))
+        reply.map_err(|problem| self.failed(method, problem, true))
     }
 
     fn failed(&self, method: &'static str, problem: String, is_ambiguous: bool) -> ChainError {
@@ -88,10 +88,10 @@ impl PeerDaemon {
     }
 }
 
-fn may_be_carried_out(error: &AskError) -> bool {
+fn may_have_executed(error: &PeerRpcError) -> bool {
     match error {
-        AskError::NoAnswer(_) => true,
-        AskError::NotSent(_) | AskError::Refused(_) => false,
+        PeerRpcError::NoResponse(_) => true,
+        PeerRpcError::NotSent(_) | PeerRpcError::Rejected(_) => false,
     }
 }
 
@@ -112,7 +112,7 @@ fn decode(response: Bytes) -> Result<Answer, String> {
 }
 
 /// Extracts the payload of a response, or fails if its kind does not match the request.
-macro_rules! of_kind {
+macro_rules! expect_kind {
     ($answer:expr, $kind:ident) => {
         match $answer {
             Answer::$kind(answer) => Ok(answer),
@@ -128,10 +128,10 @@ impl ChainReader for PeerDaemon {
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         Box::pin(async {
-            let read = |answer| codec::read_info(of_kind!(answer, Info)?);
+            let read = |reply| codec::read_info(expect_kind!(reply, Info)?);
             let info = self.call(Call::Info(Nothing {}), read).await?;
             if info.network != self.network {
-                self.standing.note_failure(self.node_id);
+                self.health.record_failure(self.node_id);
                 return Err(ChainError::WrongNetwork {
                     endpoint: self.name(),
                     expected: self.network,
@@ -143,12 +143,12 @@ impl ChainReader for PeerDaemon {
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
-        let read = |answer| of_kind!(answer, SyncStatus).map(codec::read_sync_status);
+        let read = |reply| expect_kind!(reply, SyncStatus).map(codec::read_sync_status);
         Box::pin(self.call(Call::SyncStatus(Nothing {}), read))
     }
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
-        let read = move |answer| codec::read_block(of_kind!(answer, Block)?, hash);
+        let read = move |reply| codec::read_block(expect_kind!(reply, Block)?, hash);
         Box::pin(self.call(Call::Block(hash.0.to_vec()), read))
     }
 }
@@ -159,15 +159,15 @@ impl MiningDaemon for PeerDaemon {
     }
 
     fn template<'a>(&'a self, pool: &'a Address) -> BoxFuture<'a, Result<Template, ChainError>> {
-        let read = |answer| codec::read_template(of_kind!(answer, Template)?, pool);
+        let read = |reply| codec::read_template(expect_kind!(reply, Template)?, pool);
         Box::pin(self.call(Call::Template(pool.as_str().to_owned()), read))
     }
 
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
-        let read = |answer| codec::read_submit_block(of_kind!(answer, SubmitBlock)?);
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
+        let read = |reply| codec::read_submit_block(expect_kind!(reply, SubmitBlock)?);
         Box::pin(self.call(Call::SubmitBlock(header.encode()), read))
     }
 }
@@ -178,8 +178,8 @@ impl PayoutDaemon for PeerDaemon {
         first_topoheight: u64,
         last_topoheight: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
-        let read = move |answer| {
-            let blocks = of_kind!(answer, OrderedBlocks)?;
+        let read = move |reply| {
+            let blocks = expect_kind!(reply, OrderedBlocks)?;
             codec::read_ordered_blocks(blocks, first_topoheight, last_topoheight)
         };
         let range = TopoheightRange { first_topoheight, last_topoheight };
@@ -187,30 +187,30 @@ impl PayoutDaemon for PeerDaemon {
     }
 
     fn nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let read = |answer| of_kind!(answer, Nonce);
+        let read = |reply| expect_kind!(reply, Nonce);
         Box::pin(self.call(Call::Nonce(account.as_str().to_owned()), read))
     }
 
     fn stable_nonce<'a>(&'a self, account: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let read = |answer| of_kind!(answer, StableNonce);
+        let read = |reply| expect_kind!(reply, StableNonce);
         Box::pin(self.call(Call::StableNonce(account.as_str().to_owned()), read))
     }
 
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
-        let read = |answer| codec::read_submit_transaction(of_kind!(answer, SubmitTransaction)?);
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
+        let read = |reply| codec::read_submit_transaction(expect_kind!(reply, SubmitTransaction)?);
         Box::pin(self.call(Call::SubmitTransaction(tx.to_vec()), read))
     }
 
     fn execution(&self, tx: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
-        let read = |answer| codec::read_execution(of_kind!(answer, Execution)?);
+        let read = |reply| codec::read_execution(expect_kind!(reply, Execution)?);
         Box::pin(self.call(Call::Execution(tx.0.to_vec()), read))
     }
 
     fn is_pending(&self, tx: Hash) -> BoxFuture<'_, Result<bool, ChainError>> {
-        let read = |answer| of_kind!(answer, IsPending);
+        let read = |reply| expect_kind!(reply, IsPending);
         Box::pin(self.call(Call::IsPending(tx.0.to_vec()), read))
     }
 }

@@ -17,8 +17,8 @@ use raftpool_proto::node::daemon_response::Answer;
 use raftpool_proto::node::{DaemonRequest, DaemonResponse, TopoheightRange};
 use tokio::time;
 
+use super::call_kind::CallKind;
 use super::codec;
-use super::kind::Kind;
 
 /// Maximum number of concurrent requests.
 const REQUESTS_MAX: usize = 64;
@@ -34,13 +34,13 @@ pub struct DaemonServer {
     local: Arc<DaemonSet>,
     network: Network,
     /// Number of requests in progress for each node.
-    taken: Mutex<BTreeMap<u64, usize>>,
+    in_flight: Mutex<BTreeMap<u64, usize>>,
 }
 
 impl DaemonServer {
     /// Creates a server for this node's own daemons, which are on `network`.
     pub fn new(local: Arc<DaemonSet>, network: Network) -> Self {
-        Self { local, network, taken: Mutex::default() }
+        Self { local, network, in_flight: Mutex::default() }
     }
 
     /// Handles a request from another node. A daemon error is returned as a response.
@@ -48,26 +48,26 @@ impl DaemonServer {
     /// # Errors
     ///
     /// Fails without executing anything if the request is invalid or too many are in progress.
-    pub async fn answer(
+    pub async fn reply(
         &self,
         from_node: u64,
         request: DaemonRequest,
     ) -> Result<DaemonResponse, String> {
         let call = request.call.ok_or("the request is empty")?;
-        let _place = self.take_place(from_node)?;
-        let kind = Kind::from(&call);
-        let carried_out = time::timeout(kind.timeout, self.carry_out(call)).await;
-        let answer = match carried_out {
-            Ok(Ok(answer)) => answer,
-            Ok(Err(Failure::Unreadable(problem))) => return Err(problem),
-            Ok(Err(Failure::Daemon(error))) => Answer::Error(codec::write_error(&error)),
+        let _permit = self.acquire_permit(from_node)?;
+        let kind = CallKind::from(&call);
+        let executed = time::timeout(kind.timeout, self.execute(call)).await;
+        let reply = match executed {
+            Ok(Ok(reply)) => reply,
+            Ok(Err(CallError::Invalid(problem))) => return Err(problem),
+            Ok(Err(CallError::Daemon(error))) => Answer::Error(codec::write_error(&error)),
             // A submission continues in the background and may still succeed.
             Err(_) => Answer::Error(codec::write_error(&kind.timed_out(&*self.local))),
         };
-        Ok(DaemonResponse { answer: Some(answer) })
+        Ok(DaemonResponse { answer: Some(reply) })
     }
 
-    async fn carry_out(&self, call: Call) -> Result<Answer, Failure> {
+    async fn execute(&self, call: Call) -> Result<Answer, CallError> {
         let local = &self.local;
         Ok(match call {
             Call::Info(_) => Answer::Info(codec::write_info(local.info().await?)),
@@ -80,7 +80,7 @@ impl DaemonServer {
             }
             Call::SubmitBlock(header) => {
                 let header = BlockHeader::decode(&header)
-                    .map_err(|error| Failure::Unreadable(format!("invalid block: {error}")))?;
+                    .map_err(|error| CallError::Invalid(format!("invalid block: {error}")))?;
                 Answer::SubmitBlock(codec::write_submit_block(local.submit_block(&header).await?))
             }
             Call::Block(hash) => {
@@ -92,8 +92,8 @@ impl DaemonServer {
             }
             Call::SubmitTransaction(tx) => {
                 check_transaction(&tx)?;
-                let answer = local.submit_transaction(&tx).await?;
-                Answer::SubmitTransaction(codec::write_submit_transaction(answer))
+                let reply = local.submit_transaction(&tx).await?;
+                Answer::SubmitTransaction(codec::write_submit_transaction(reply))
             }
             Call::Execution(tx) => {
                 Answer::Execution(codec::write_execution(local.execution(read_hash(&tx)?).await?))
@@ -108,71 +108,71 @@ impl DaemonServer {
         })
     }
 
-    fn address(&self, text: &str) -> Result<Address, Failure> {
+    fn address(&self, text: &str) -> Result<Address, CallError> {
         Address::parse(text, self.network)
-            .map_err(|error| Failure::Unreadable(format!("invalid address: {error}")))
+            .map_err(|error| CallError::Invalid(format!("invalid address: {error}")))
     }
 
-    fn take_place(&self, node_id: u64) -> Result<Place<'_>, String> {
-        let mut taken = self.taken.lock();
-        let of_all: usize = taken.values().sum();
-        let of_node = taken.get(&node_id).copied().unwrap_or(0);
+    fn acquire_permit(&self, node_id: u64) -> Result<Permit<'_>, String> {
+        let mut in_flight = self.in_flight.lock();
+        let of_all: usize = in_flight.values().sum();
+        let of_node = in_flight.get(&node_id).copied().unwrap_or(0);
         if of_all >= REQUESTS_MAX || of_node >= REQUESTS_PER_NODE_MAX {
             return Err(format!(
                 "busy: {of_node} requests from node {node_id} and {of_all} in total are in progress"
             ));
         }
-        taken.insert(node_id, of_node + 1);
-        Ok(Place { server: self, node_id })
+        in_flight.insert(node_id, of_node + 1);
+        Ok(Permit { server: self, node_id })
     }
 }
 
 /// Counts one request in progress until it is dropped, including on cancellation.
-struct Place<'a> {
+struct Permit<'a> {
     server: &'a DaemonServer,
     node_id: u64,
 }
 
-impl Drop for Place<'_> {
+impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        let mut taken = self.server.taken.lock();
-        match taken.get_mut(&self.node_id) {
+        let mut in_flight = self.server.in_flight.lock();
+        match in_flight.get_mut(&self.node_id) {
             Some(count) if *count > 1 => *count -= 1,
-            _ => drop(taken.remove(&self.node_id)),
+            _ => drop(in_flight.remove(&self.node_id)),
         }
     }
 }
 
-enum Failure {
+enum CallError {
     /// The request is invalid and did not reach any daemon.
-    Unreadable(String),
+    Invalid(String),
     Daemon(ChainError),
 }
 
-impl From<ChainError> for Failure {
+impl From<ChainError> for CallError {
     fn from(error: ChainError) -> Self {
         Self::Daemon(error)
     }
 }
 
-fn read_hash(bytes: &[u8]) -> Result<raftpool_chain::Hash, Failure> {
-    codec::hash(bytes).map_err(Failure::Unreadable)
+fn read_hash(bytes: &[u8]) -> Result<raftpool_chain::Hash, CallError> {
+    codec::hash(bytes).map_err(CallError::Invalid)
 }
 
-fn check_range(range: &TopoheightRange) -> Result<(), Failure> {
+fn check_range(range: &TopoheightRange) -> Result<(), CallError> {
     let (first, last) = (range.first_topoheight, range.last_topoheight);
     if last < first || last - first >= ORDERED_BLOCKS_MAX {
         let problem = format!("a range must contain 1 to {ORDERED_BLOCKS_MAX} blocks");
-        return Err(Failure::Unreadable(format!("{problem}, got {first} to {last}")));
+        return Err(CallError::Invalid(format!("{problem}, got {first} to {last}")));
     }
     Ok(())
 }
 
 /// Checks only the length. The daemon validates the content.
-fn check_transaction(tx: &[u8]) -> Result<(), Failure> {
+fn check_transaction(tx: &[u8]) -> Result<(), CallError> {
     if tx.is_empty() || tx.len() > TRANSACTION_BYTES_MAX {
         let problem = format!("a transaction must be 1 to {TRANSACTION_BYTES_MAX} bytes long");
-        return Err(Failure::Unreadable(format!("{problem}, got {}", tx.len())));
+        return Err(CallError::Invalid(format!("{problem}, got {}", tx.len())));
     }
     Ok(())
 }

@@ -3,6 +3,6 @@
 mod cluster;
 mod codec;
 mod fakes;
+mod fixture;
 mod server;
 mod submissions;
-mod world;

@@ -26,8 +26,8 @@ pub(super) fn encode(error: ChainError) -> Result<Refusal, String> {
     Ok(Refusal { kind, message })
 }
 
-pub(super) fn decode(endpoint: String, method: &'static str, refusal: Refusal) -> ChainError {
-    let Refusal { kind, message } = refusal;
+pub(super) fn decode(endpoint: String, method: &'static str, rejection: Refusal) -> ChainError {
+    let Refusal { kind, message } = rejection;
     match kind.as_str() {
         NO_RESPONSE => ChainError::ConnectionLost { endpoint, method, source: message.into() },
         UNREACHABLE => ChainError::Unreachable { endpoint, method, source: message.into() },
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_keeps_its_kind_and_its_cause() {
+    fn relayed_failure_keeps_kind_and_cause() {
         let timed_out = relay(ChainError::TimedOut {
             endpoint: "wallet".into(),
             method: METHOD,

@@ -15,11 +15,11 @@ use raftpool_proto::node::{
     NodeRequest, NodeResponse, Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletTransfer,
     WalletTransfers,
 };
-use raftpool_raft::AskError;
+use raftpool_raft::PeerRpcError;
 use raftpool_xelis_payout::PeerWallets;
 
-use super::{failure, on_wire};
-use crate::coins::AskPeers;
+use super::{failure, wire_transfer};
+use crate::coins::PeerRpc;
 
 /// Timeout for calls that the wallet serves from memory.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
@@ -27,7 +27,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(3);
 const BUILD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns a function that lists the wallets of the current other members.
-pub(in crate::coins) fn peer_wallets(peers: Arc<dyn AskPeers>) -> PeerWallets {
+pub(in crate::coins) fn peer_wallets(peers: Arc<dyn PeerRpc>) -> PeerWallets {
     Arc::new(move || {
         let wallet = |node_id| -> Arc<dyn Wallet> {
             let peers = peers.clone();
@@ -39,7 +39,7 @@ pub(in crate::coins) fn peer_wallets(peers: Arc<dyn AskPeers>) -> PeerWallets {
 
 struct PeerWallet {
     node_id: u64,
-    peers: Arc<dyn AskPeers>,
+    peers: Arc<dyn PeerRpc>,
 }
 
 impl PeerWallet {
@@ -58,25 +58,25 @@ impl PeerWallet {
             NodeRequest { request: Some(Request::Wallet(WalletRequest { call: Some(call) })) };
         Box::pin(async move {
             let request = request.encode_to_vec().into();
-            let response = self.peers.ask(self.node_id, request, timeout).await;
-            let response = response.map_err(|error| self.not_answered(method, error))?;
-            let answer = match NodeResponse::decode(response).map(|decoded| decoded.response) {
+            let response = self.peers.request(self.node_id, request, timeout).await;
+            let response = response.map_err(|error| self.rpc_error(method, error))?;
+            let reply = match NodeResponse::decode(response).map(|decoded| decoded.response) {
                 Ok(Some(Response::Wallet(response))) => response.answer,
                 _ => None,
             };
-            if let Some(Answer::Rejected(rejection)) = answer {
+            if let Some(Answer::Rejected(rejection)) = reply {
                 return Err(failure::decode(self.name(), method, rejection));
             }
             let unreadable = || self.failed(method, "cannot decode the response");
-            answer.and_then(read).ok_or_else(unreadable)
+            reply.and_then(read).ok_or_else(unreadable)
         })
     }
 
     /// Maps a missing response to a lost connection, because a hung wallet can outlast the request
     /// to its node.
-    fn not_answered(&self, method: &'static str, error: AskError) -> ChainError {
+    fn rpc_error(&self, method: &'static str, error: PeerRpcError) -> ChainError {
         match error {
-            AskError::NoAnswer(problem) => {
+            PeerRpcError::NoResponse(problem) => {
                 ChainError::ConnectionLost { endpoint: self.name(), method, source: problem.into() }
             }
             error => self.failed(method, &error.to_string()),
@@ -93,7 +93,7 @@ impl PeerWallet {
         }
     }
 
-    fn only_local<T: Send + 'static>(
+    fn local_only_error<T: Send + 'static>(
         &self,
         method: &'static str,
     ) -> BoxFuture<'_, Result<T, ChainError>> {
@@ -108,21 +108,21 @@ impl Wallet for PeerWallet {
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
-        self.call("get_address", Call::Address(Nothing {}), |answer| match answer {
+        self.call("get_address", Call::Address(Nothing {}), |reply| match reply {
             Answer::Address(address) => Some(address),
             _ => None,
         })
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>> {
-        self.call("is_online", Call::IsOnline(Nothing {}), |answer| match answer {
+        self.call("is_online", Call::IsOnline(Nothing {}), |reply| match reply {
             Answer::IsOnline(is_online) => Some(is_online),
             _ => None,
         })
     }
 
     fn reconnect(&self) -> BoxFuture<'_, Result<(), ChainError>> {
-        self.only_local("set_online_mode")
+        self.local_only_error("set_online_mode")
     }
 
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
@@ -138,27 +138,27 @@ impl Wallet for PeerWallet {
     }
 
     fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>> {
-        self.call("rescan", Call::Rescan(from_topoheight), |answer| {
-            matches!(answer, Answer::Done(_)).then_some(())
+        self.call("rescan", Call::Rescan(from_topoheight), |reply| {
+            matches!(reply, Answer::Done(_)).then_some(())
         })
     }
 
     fn spends(&self, _: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
-        self.only_local("list_transactions")
+        self.local_only_error("list_transactions")
     }
 
     fn estimate_fee_atomic<'a>(
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let transfers = write(transfers);
+        let transfers = write_transfers(transfers);
         let call = Call::EstimateFee(WalletTransfers { transfers });
         self.call("estimate_fees", call, number)
     }
 
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {
         let call = Call::ClearTransactionCache(Nothing {});
-        self.call("clear_tx_cache", call, |answer| matches!(answer, Answer::Done(_)).then_some(()))
+        self.call("clear_tx_cache", call, |reply| matches!(reply, Answer::Done(_)).then_some(()))
     }
 
     fn probe<'a>(
@@ -167,10 +167,9 @@ impl Wallet for PeerWallet {
         nonce: u64,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<(), ChainError>> {
-        let call = Call::Probe(WalletBuild { transfers: write(transfers), nonce, fee_atomic });
-        self.call("build_transaction", call, |answer| {
-            matches!(answer, Answer::Done(_)).then_some(())
-        })
+        let call =
+            Call::Probe(WalletBuild { transfers: write_transfers(transfers), nonce, fee_atomic });
+        self.call("build_transaction", call, |reply| matches!(reply, Answer::Done(_)).then_some(()))
     }
 
     fn build<'a>(
@@ -179,23 +178,24 @@ impl Wallet for PeerWallet {
         nonce: u64,
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>> {
-        let call = Call::Build(WalletBuild { transfers: write(transfers), nonce, fee_atomic });
-        self.call("build_transaction", call, |answer| match answer {
+        let call =
+            Call::Build(WalletBuild { transfers: write_transfers(transfers), nonce, fee_atomic });
+        self.call("build_transaction", call, |reply| match reply {
             Answer::Built(built) => read_built(built),
             _ => None,
         })
     }
 }
 
-fn number(answer: Answer) -> Option<u64> {
-    match answer {
+fn number(reply: Answer) -> Option<u64> {
+    match reply {
         Answer::Number(number) => Some(number),
         _ => None,
     }
 }
 
-fn write(transfers: &[Transfer]) -> Vec<WalletTransfer> {
-    let one = |each: &Transfer| on_wire(each.destination.as_str(), each.amount_atomic);
+fn write_transfers(transfers: &[Transfer]) -> Vec<WalletTransfer> {
+    let one = |each: &Transfer| wire_transfer(each.destination.as_str(), each.amount_atomic);
     transfers.iter().map(one).collect()
 }
 

@@ -13,7 +13,7 @@ use raftpool_proto::node::{
 };
 use tokio::sync::Semaphore;
 
-use super::{failure, on_wire};
+use super::{failure, wire_transfer};
 
 /// Maximum number of concurrent wallet requests.
 const REQUESTS_MAX: usize = 8;
@@ -23,7 +23,7 @@ pub(in crate::coins) struct WalletServer {
     cluster: Arc<dyn Cluster>,
     network: Network,
     payees_max: u32,
-    places: Semaphore,
+    permits: Semaphore,
 }
 
 impl WalletServer {
@@ -33,25 +33,25 @@ impl WalletServer {
         network: Network,
         payees_max: u32,
     ) -> Self {
-        Self { wallet, cluster, network, payees_max, places: Semaphore::new(REQUESTS_MAX) }
+        Self { wallet, cluster, network, payees_max, permits: Semaphore::new(REQUESTS_MAX) }
     }
 
     /// Handles a request from another node. Fails if the request is not allowed or the wallet's
     /// error has no encodable kind.
-    pub(in crate::coins) async fn answer(
+    pub(in crate::coins) async fn reply(
         &self,
         from_node: u64,
         request: WalletRequest,
     ) -> Result<WalletResponse, String> {
         let call = request.call.ok_or("the request is empty")?;
-        let _place = self.places.try_acquire().map_err(|_| "the wallet is busy")?;
-        let is_reserved =
+        let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
+        let is_leader_only =
             matches!(call, Call::Build(_) | Call::Probe(_) | Call::ClearTransactionCache(_));
-        if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
+        if is_leader_only && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
         let wallet = &self.wallet;
-        let answer = match call {
+        let reply = match call {
             Call::Address(_) => wallet.address().await.map(Answer::Address),
             Call::IsOnline(_) => wallet.is_online().await.map(Answer::IsOnline),
             Call::Topoheight(_) => wallet.topoheight().await.map(Answer::Number),
@@ -61,8 +61,8 @@ impl WalletServer {
                 begun.map(|()| Answer::Done(Nothing {}))
             }
             Call::Balance(_) => wallet.balance_atomic().await.map(Answer::Number),
-            Call::EstimateFee(asked) => {
-                let transfers = self.transfers(&asked.transfers)?;
+            Call::EstimateFee(query) => {
+                let transfers = self.transfers(&query.transfers)?;
                 let estimate = wallet.estimate_fee_atomic(&transfers).await;
                 estimate.map(Answer::Number)
             }
@@ -84,11 +84,11 @@ impl WalletServer {
                 built.map(write_built)
             }
         };
-        let answer = match answer {
-            Ok(answer) => answer,
+        let reply = match reply {
+            Ok(reply) => reply,
             Err(error) => Answer::Rejected(failure::encode(error)?),
         };
-        Ok(WalletResponse { answer: Some(answer) })
+        Ok(WalletResponse { answer: Some(reply) })
     }
 
     async fn check_recorded(&self, build: &WalletBuild) -> Result<(), String> {
@@ -121,7 +121,7 @@ impl WalletServer {
 
 fn is_signable(open: &Payout, build: &WalletBuild) -> bool {
     let payees = open.payees.iter();
-    let transfers = payees.map(|payee| on_wire(&payee.address, payee.transfer_atomic));
+    let transfers = payees.map(|payee| wire_transfer(&payee.address, payee.transfer_atomic));
     transfers.eq(build.transfers.iter().cloned())
         && build.nonce == open.nonce
         && build.fee_atomic <= open.fee_budget_atomic()
@@ -132,7 +132,7 @@ fn write_built(built: BuiltTransaction) -> Answer {
     let transfers = built.transfers.iter();
     Answer::Built(WalletBuilt {
         hash: built.hash.0.to_vec(),
-        transfers: transfers.map(|(address, amount)| on_wire(address, *amount)).collect(),
+        transfers: transfers.map(|(address, amount)| wire_transfer(address, *amount)).collect(),
         tx: built.bytes,
         source: built.source,
         nonce: built.nonce,
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_recorded_payout_is_signed_within_its_budget_and_after_its_approval() {
+    fn signs_only_the_recorded_approved_payout_within_budget() {
         let open = Payout {
             id: 1,
             nonce: 7,
@@ -170,7 +170,7 @@ mod tests {
             reserved_height: 0,
         };
         let build = |payees: &[(&str, u64)], nonce, fee_atomic| WalletBuild {
-            transfers: payees.iter().map(|(to, amount)| on_wire(to, *amount)).collect(),
+            transfers: payees.iter().map(|(to, amount)| wire_transfer(to, *amount)).collect(),
             nonce,
             fee_atomic,
         };

@@ -16,8 +16,8 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, compose};
-use raftpool_payout::testing::{Context, ControlLoop, PayoutDriver, alarms_of};
-use raftpool_payout::{PayoutConfig, PayoutParts, PayoutStep};
+use raftpool_payout::testing::{Context, ControlLoop, PayoutDriver, new_alarms};
+use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutStep};
 use raftpool_raft::RaftNode;
 use raftpool_xelis_payout::XelisPayouts;
 
@@ -94,7 +94,7 @@ impl Recorder {
             network,
             peers_needed: PeersNeeded::Never,
         };
-        let parts = PayoutParts {
+        let parts = PayoutDeps {
             cluster: raft.clone(),
             clock: clock.clone(),
             coin: coin.into_coin(),
@@ -102,7 +102,7 @@ impl Recorder {
             step_hook: None,
         };
         let context = Arc::new(Context::new(PayoutConfig::default(), parts)?);
-        let alarms = Arc::new(alarms_of(PayoutDriver::NAME, &context));
+        let alarms = Arc::new(new_alarms(PayoutDriver::NAME, &context));
         Ok(Self {
             raft,
             chain,
@@ -140,7 +140,7 @@ impl Recorder {
         self.chain.produce_blocks(DEPOSIT_BLOCKS, pool)?;
         self.chain.produce_blocks(self.stable_depth, None)?;
         self.clock.advance_to(self.clock.now_ms() + 1);
-        self.raft.found_cluster().await?;
+        self.raft.bootstrap_cluster().await?;
         self.raft.finalize(COMMAND_VERSION, AUTHOR, REASON).await?;
         let settings = Body::ChangeSettings(ChangeSettings {
             settings: Some(settings),
@@ -250,7 +250,7 @@ impl Recorder {
         let command = compose(AUTHOR, self.clock.now_ms(), body);
         match self.raft.propose(command).await?.outcome {
             Outcome::Rejected(rejection) => Err(rejection.into()),
-            Outcome::SharesCredited { mut refused, .. } => match refused.pop() {
+            Outcome::SharesCredited { mut rejected, .. } => match rejected.pop() {
                 Some((_, rejection)) => Err(rejection.into()),
                 None => Ok(()),
             },

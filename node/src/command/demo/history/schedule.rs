@@ -29,7 +29,7 @@ const LUCK_SEED: u64 = 7;
 /// `BLOCK_INTERVAL_MS`.
 pub(in crate::command::demo) fn network_difficulty(speed: Speed) -> u64 {
     let online = SAMPLE_WORKERS.iter().filter(|worker| worker.is_online());
-    let hashrate: f64 = online.map(|worker| speed.of(worker)).sum();
+    let hashrate: f64 = online.map(|worker| speed.hashrate(worker)).sum();
     (hashrate * BLOCK_INTERVAL_MS as f64 / 1_000.0).ceil() as u64
 }
 
@@ -102,7 +102,7 @@ impl Schedule {
         };
         let rate = |worker| {
             let noise = self.random.random_range(0.88..1.12);
-            (worker, self.speed.of(worker) * cycle * noise / 1_000.0)
+            (worker, self.speed.hashrate(worker) * cycle * noise / 1_000.0)
         };
         SAMPLE_WORKERS.iter().filter(is_active).map(rate).collect()
     }
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn the_week_has_a_few_hundred_blocks_on_any_machine() {
+    fn week_has_a_few_hundred_blocks_at_any_speed() {
         for (hashes_per_second, load) in [(2.0, 1), (400.0, 40), (50_000.0, 100)] {
             let batches = week(hashes_per_second, load);
             let blocks = batches.iter().filter(|it| it.finder.is_some()).count();
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_week_ends_at_the_hashrate_of_the_online_workers() {
+    fn week_ends_at_hashrate_of_online_workers() {
         let batches = week(1_000.0, 40);
         let recent = batches.iter().filter(|it| it.time_ms >= END_MS - HOUR_MS);
         let work: Vec<_> = recent.flat_map(|batch| &batch.work).collect();

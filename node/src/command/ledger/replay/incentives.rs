@@ -1,14 +1,14 @@
 //! Recomputes rebates, commissions and bonuses from the documented formulas, independently of the
 //! ledger's code, and compares them with the journal, which precedes them in an export.
 
-mod standing;
+mod daily_work;
 
 use std::collections::BTreeMap;
 
+use raftpool_api::dto::enums::EntryKindName;
 use raftpool_api::dto::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
 use raftpool_api::dto::export::{Amounts, ExportRow};
-use raftpool_api::dto::names::EntryKindName;
-use raftpool_api::dto::word::Word;
+use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::incentives::day_of;
 use raftpool_ledger::view::EntryKind::{self, BonusPaid, CommissionsPaid, RebatesPaid};
@@ -19,16 +19,16 @@ use crate::pool_coin::PoolCoin;
 
 /// State accumulated from the rows read so far.
 #[derive(Default)]
-pub(super) struct Recount {
+pub(super) struct IncentiveCheck {
     pub(super) coin: PoolCoin,
     unfinished_day: Option<u64>,
     rules: Vec<RulesRow>,
     /// The day of the current entry: the day that it credits, or else the day of its timestamp.
     day: u64,
-    miners: BTreeMap<String, Booked>,
-    days: BTreeMap<u64, PassedOn>,
-    bonuses: BTreeMap<u64, Shared>,
-    work: standing::DailyWork,
+    miners: BTreeMap<String, Unmatched>,
+    days: BTreeMap<u64, DailyTotals>,
+    bonuses: BTreeMap<u64, BonusTotals>,
+    work: daily_work::DailyWork,
     credits: u64,
     problems: Vec<String>,
 }
@@ -36,7 +36,7 @@ pub(super) struct Recount {
 /// A miner's fees and payments from the journal, by day, that no credit or bonus part has accounted
 /// for yet.
 #[derive(Default)]
-struct Booked {
+struct Unmatched {
     fees: BTreeMap<u64, u128>,
     paid: BTreeMap<(u64, EntryKind), u128>,
 }
@@ -44,21 +44,21 @@ struct Booked {
 /// The amounts that a day's credits allocate to referrers and the bonus pool, and the amounts that
 /// these received.
 #[derive(Default)]
-struct PassedOn {
+struct DailyTotals {
     to_referrers: u128,
     commissions: u128,
-    to_pot: u128,
-    in_pot: u128,
+    bonus_pool_due: u128,
+    bonus_pool_received: u128,
 }
 
 /// A bonus with the sums of its parts.
-struct Shared {
+struct BonusTotals {
     bonus: BonusRow,
     work: u128,
     paid: u128,
 }
 
-impl Recount {
+impl IncentiveCheck {
     pub(super) fn add(&mut self, row: &ExportRow) {
         match row {
             ExportRow::Head { unfinished_day, .. } => self.unfinished_day = *unfinished_day,
@@ -67,24 +67,24 @@ impl Recount {
                 self.day = day.unwrap_or(day_of(*time_ms));
                 if kind == entry_kind_name(RebatesPaid) {
                     let sums = self.days.entry(self.day).or_default();
-                    grow(&mut sums.in_pot, gain(amounts, Account::Bonus));
+                    accumulate(&mut sums.bonus_pool_received, gain(amounts, Account::Bonus));
                 }
             }
             ExportRow::Line { kind, miner, amounts, fee_atomic, .. } => {
                 if let Some(fee) = fee_atomic {
                     let fees = &mut self.miners.entry(miner.clone()).or_default().fees;
-                    grow(fees.entry(self.day).or_default(), fee.0);
+                    accumulate(fees.entry(self.day).or_default(), fee.0);
                 }
                 let kind = EntryKindName::from(kind.as_str());
-                if let Word::Known(kind @ (RebatesPaid | CommissionsPaid | BonusPaid)) = kind {
+                if let OpenEnum::Known(kind @ (RebatesPaid | CommissionsPaid | BonusPaid)) = kind {
                     let paid = &mut self.miners.entry(miner.clone()).or_default().paid;
                     let sum = paid.entry((self.day, kind)).or_default();
-                    grow(sum, gain(amounts, Account::Mature));
+                    accumulate(sum, gain(amounts, Account::Mature));
                 }
             }
             ExportRow::Bonus(bonus) => {
                 let (bonus, work, paid) = (bonus.clone(), 0, 0);
-                self.bonuses.insert(bonus.day, Shared { bonus, work, paid });
+                self.bonuses.insert(bonus.day, BonusTotals { bonus, work, paid });
             }
             ExportRow::BonusPart(part) => self.part(part),
             ExportRow::Work(work) => self.work.add(work),
@@ -99,19 +99,25 @@ impl Recount {
             let (credits, bonuses) = (self.credits, self.bonuses.len());
             println!("recomputed {credits} credits, {bonuses} bonuses");
         }
-        for (miner, booked) in std::mem::take(&mut self.miners) {
-            for ((day, kind), paid) in booked.paid {
+        for (miner, unmatched) in std::mem::take(&mut self.miners) {
+            for ((day, kind), paid) in unmatched.paid {
                 self.compare(&miner, day, entry_kind_name(kind), paid, 0);
             }
         }
         for (day, sums) in std::mem::take(&mut self.days) {
-            self.compare("the bonus pool", day, "income", sums.in_pot, sums.to_pot);
+            self.compare(
+                "the bonus pool",
+                day,
+                "income",
+                sums.bonus_pool_received,
+                sums.bonus_pool_due,
+            );
             let (paid, owed) = (sums.commissions, sums.to_referrers);
             if paid > owed || self.unfinished_day != Some(day) {
                 self.compare("all referrers", day, "commission", paid, owed);
             }
         }
-        for (day, Shared { bonus, work, paid }) in std::mem::take(&mut self.bonuses) {
+        for (day, BonusTotals { bonus, work, paid }) in std::mem::take(&mut self.bonuses) {
             let found = bonus.shared_work.0;
             if found != work {
                 let problem =
@@ -126,36 +132,36 @@ impl Recount {
     fn credit(&mut self, credit: &CreditRow) {
         let (miner, day, fee) = (credit.miner.as_str(), credit.day, credit.fee_atomic.0);
         self.credits += 1;
-        self.problems.extend(self.work.problem(credit));
+        self.problems.extend(self.work.check(credit));
         for (kind, due) in
             [(RebatesPaid, credit.rebate_atomic.0), (CommissionsPaid, credit.commission_atomic.0)]
         {
             let paid = self.take_paid(miner, day, kind);
             self.compare(miner, day, entry_kind_name(kind), paid, due);
         }
-        let booked = self.miners.get_mut(miner);
-        let of_lines = booked.map_or(0, |booked| booked.take_fees(day, fee));
-        self.compare(miner, day, "fee", fee, of_lines);
+        let unmatched = self.miners.get_mut(miner);
+        let line_fees = unmatched.map_or(0, |unmatched| unmatched.take_fees(day, fee));
+        self.compare(miner, day, "fee", fee, line_fees);
         let rules = self.rules_on(day.saturating_add(1));
-        if !rules.iter().any(|rules| follows(credit, rules)) {
+        if !rules.iter().any(|rules| matches_rules(credit, rules)) {
             let problem = format!("{miner}, day {day}: the credit does not match the rules");
             self.problems.push(problem);
         }
         let sums = self.days.entry(day).or_default();
-        grow(&mut sums.to_referrers, credit.to_referrer_atomic.0);
-        grow(&mut sums.commissions, credit.commission_atomic.0);
-        grow(&mut sums.to_pot, credit.to_pot_atomic.0);
+        accumulate(&mut sums.to_referrers, credit.to_referrer_atomic.0);
+        accumulate(&mut sums.commissions, credit.commission_atomic.0);
+        accumulate(&mut sums.bonus_pool_due, credit.to_pot_atomic.0);
     }
 
     fn part(&mut self, BonusPartRow { day, miner, work }: &BonusPartRow) {
         let paid = self.take_paid(miner, *day, BonusPaid);
         let mut due = 0;
         if let Some(shared) = self.bonuses.get_mut(day) {
-            grow(&mut shared.work, work.0);
-            grow(&mut shared.paid, paid);
+            accumulate(&mut shared.work, work.0);
+            accumulate(&mut shared.paid, paid);
             let bonus = &shared.bonus;
             if bonus.pot_atomic.0 >= bonus.pot_min_atomic.0 && (bonus.is_done || paid > 0) {
-                due = part_of(bonus.pot_atomic.0, work.0, bonus.shared_work.0);
+                due = mul_div(bonus.pot_atomic.0, work.0, bonus.shared_work.0);
             }
         }
         self.compare(miner, *day, entry_kind_name(BonusPaid), paid, due);
@@ -171,21 +177,21 @@ impl Recount {
     }
 
     fn take_paid(&mut self, miner: &str, day: u64, kind: EntryKind) -> u128 {
-        let booked = self.miners.get_mut(miner);
-        let paid = booked.and_then(|booked| booked.paid.remove(&(day, kind)));
+        let unmatched = self.miners.get_mut(miner);
+        let paid = unmatched.and_then(|unmatched| unmatched.paid.remove(&(day, kind)));
         paid.unwrap_or(0)
     }
 
-    fn compare(&mut self, whose: &str, day: u64, what: &str, found: u128, computed: u128) {
+    fn compare(&mut self, subject: &str, day: u64, field: &str, found: u128, computed: u128) {
         if found != computed {
             let (found, computed) = (self.coin.amount(found), self.coin.amount(computed));
-            let problem = format!("{whose}, day {day}: {what} is {found}, expected {computed}");
+            let problem = format!("{subject}, day {day}: {field} is {found}, expected {computed}");
             self.problems.push(problem);
         }
     }
 }
 
-impl Booked {
+impl Unmatched {
     /// Removes and sums the fees up to `day`. Also takes whole later days as long as the sum stays
     /// within `credited`, because a run that lasts past the next midnight includes them.
     fn take_fees(&mut self, day: u64, credited: u128) -> u128 {
@@ -193,7 +199,7 @@ impl Booked {
         while let Some(first) = self.fees.first_entry()
             && (*first.key() <= day || sum.saturating_add(*first.get()) <= credited)
         {
-            grow(&mut sum, first.remove());
+            accumulate(&mut sum, first.remove());
         }
         sum
     }
@@ -201,7 +207,7 @@ impl Booked {
 
 /// Returns whether the credit's rebate, commission and bonus pool contribution match these rules.
 /// An export does not identify referred miners, so the commission may be either correct or absent.
-fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
+fn matches_rules(credit: &CreditRow, rules: &RulesRow) -> bool {
     let (fee, mut left) = (credit.fee_atomic.0, credit.set_aside_atomic.0);
     if left > fee {
         return false;
@@ -209,11 +215,11 @@ fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
     let reached = rules.tiers.iter().filter(|tier| {
         credit.hashrate.0 >= tier.hashrate_min.0 && credit.loyal_days >= tier.days_min
     });
-    let by_hand = rules.address_rebates_bps.get(&credit.miner).copied();
-    let best = reached.map(|tier| tier.rebate_bps).chain(by_hand).max();
+    let manual_bps = rules.address_rebates_bps.get(&credit.miner).copied();
+    let best = reached.map(|tier| tier.rebate_bps).chain(manual_bps).max();
     let rebate_bps = best.filter(|_| fee > 0).unwrap_or(0);
     let mut take = |amount: u128, bps: u32| {
-        let part = part_of(amount, bps.into(), 10_000).min(left);
+        let part = mul_div(amount, bps.into(), 10_000).min(left);
         left -= part;
         part
     };
@@ -229,7 +235,7 @@ fn follows(credit: &CreditRow, rules: &RulesRow) -> bool {
 }
 
 /// Returns `floor(amount * part / whole)`, or 0 if `whole` is 0.
-fn part_of(amount: u128, part: u128, whole: u128) -> u128 {
+fn mul_div(amount: u128, part: u128, whole: u128) -> u128 {
     let share = (U256::from(amount) * U256::from(part)).checked_div(U256::from(whole));
     share.map_or(0, |share| share.saturating_to())
 }
@@ -241,7 +247,7 @@ fn gain(amounts: &Amounts, account: Account) -> u128 {
     amount.map_or(0, |amount| amount.parse().unwrap_or(u128::MAX))
 }
 
-fn grow(sum: &mut u128, amount: u128) {
+fn accumulate(sum: &mut u128, amount: u128) {
     *sum = sum.saturating_add(amount);
 }
 

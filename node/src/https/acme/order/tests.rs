@@ -100,13 +100,13 @@ async fn error_of(validation: Validation) -> String {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_validation_that_fails_after_the_response_is_reported_with_its_name_and_cause() {
+async fn validation_failure_after_response_reports_name_and_cause() {
     let error = error_of(Validation::FailsAfterResponse).await;
     assert_eq!(error, FAILED_VALIDATION);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_validation_that_fails_before_the_response_is_reported_with_its_name_and_cause() {
+async fn validation_failure_before_response_reports_name_and_cause() {
     let error = error_of(Validation::FailsBeforeResponse).await;
     assert_eq!(error, FAILED_VALIDATION);
 }

@@ -61,16 +61,16 @@ impl Rule for Miningcore {
         }
     }
 
-    fn look(&mut self, now_s: f64) {
+    fn tick(&mut self, now_s: f64) {
         let now_s = now_s.floor();
-        let silent_s = now_s - self.last_s.unwrap_or(0.0);
-        if silent_s + 1.0 >= RETARGET_S {
+        let idle_s = now_s - self.last_s.unwrap_or(0.0);
+        if idle_s + 1.0 >= RETARGET_S {
             self.last_s = Some(now_s);
-            self.change(self.mean_with(silent_s), now_s);
+            self.change(self.mean_with(idle_s), now_s);
         }
     }
 
-    fn next_look_s(&self, now_s: f64) -> f64 {
+    fn next_tick_s(&self, now_s: f64) -> f64 {
         now_s + SWEEP_S
     }
 }

@@ -5,9 +5,10 @@ use rand::{Rng, SeedableRng};
 use tokio::time::Instant;
 
 use super::*;
-use crate::difficulty::vardiff::{Aim, Vardiff};
+use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
 
-const AIM: Aim = Aim { interval_ms: 5_000, minimum: 100, maximum: 1_000_000_000_000 };
+const TARGET: VardiffTarget =
+    VardiffTarget { interval_ms: 5_000, minimum: 100, maximum: 1_000_000_000_000 };
 const START: u64 = 10_000;
 const CAPACITY_PER_S: f64 = 200.0;
 const QUEUE_MAX: f64 = 500.0;
@@ -60,7 +61,7 @@ impl Node {
     /// difficulty.
     fn connect(&mut self, count: usize, hashes_per_s: f64, is_fixed: bool) {
         for _ in 0..count {
-            let mut vardiff = Vardiff::new(AIM, START, is_fixed, self.now());
+            let mut vardiff = Vardiff::new(TARGET, START, is_fixed, self.now());
             self.workers.push(Worker {
                 job_difficulty: vardiff.next_job(self.interval, self.now()),
                 hashes_per_s: hashes_per_s * 3_f64.powf(self.random.random_range(-1.0..1.0)),
@@ -135,7 +136,7 @@ fn five_times_too_many_workers_lose_no_work_after_half_a_minute() {
 }
 
 #[test]
-fn a_failover_fits_into_the_headroom_and_the_interval_returns_when_the_workers_leave() {
+fn failover_fits_the_headroom_and_interval_resets_afterwards() {
     let mut node = Node::new();
     node.connect(3_000, 2e3, false);
     node.run(300);
@@ -147,7 +148,7 @@ fn a_failover_fits_into_the_headroom_and_the_interval_returns_when_the_workers_l
 }
 
 #[test]
-fn one_fast_worker_with_a_low_fixed_difficulty_is_raised_and_nobody_else() {
+fn only_the_fast_worker_with_low_fixed_difficulty_is_raised() {
     let mut node = Node::new();
     node.connect(100, 2e3, false);
     node.connect(1, 3e7, true);
@@ -160,7 +161,7 @@ fn one_fast_worker_with_a_low_fixed_difficulty_is_raised_and_nobody_else() {
 }
 
 #[test]
-fn sessions_that_send_nothing_stop_counting() {
+fn idle_sessions_stop_counting_as_load() {
     let mut node = Node::new();
     node.connect(100, 2e3, false);
     node.connect(5_000, 1e-9, false);
@@ -171,14 +172,14 @@ fn sessions_that_send_nothing_stop_counting() {
 }
 
 #[test]
-fn no_claim_raises_the_interval_beyond_its_bound_or_is_stored() {
+fn unverified_shares_have_bounded_effect_and_are_not_stored() {
     let mut regulator = Regulator::new(1, LONGEST);
     regulator.note_hashes(100, 1.0);
     let lie = Demand { wanted_per_s: 0.2, expected_per_s: 0.001, shares: u32::MAX };
     assert_eq!(regulator.decide(&[lie; 1_000], 1.0), LONGEST);
 
     let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, START, false, now);
+    let mut vardiff = Vardiff::new(TARGET, START, false, now);
     vardiff.applied(now);
     for _ in 0..10 {
         vardiff.record_unverified(START, now);

@@ -11,7 +11,8 @@ mod ours;
 #[path = "../../../benches/vardiff/simulation.rs"]
 mod simulation;
 
-const AIM: Aim = Aim { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
+const TARGET: VardiffTarget =
+    VardiffTarget { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
 
 /// Creates a worker with 1,000 hashes per second, whose ideal difficulty is 5,000.
 fn worker(seed: u64, start: u64) -> Worker<Ours> {
@@ -27,7 +28,7 @@ fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
 /// Creates a session that has just been sent its first job.
 fn started(difficulty: u64) -> (Vardiff, Instant) {
     let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, difficulty, false, now);
+    let mut vardiff = Vardiff::new(TARGET, difficulty, false, now);
     vardiff.applied(now);
     (vardiff, now)
 }
@@ -47,7 +48,7 @@ fn settled() -> (Vardiff, Instant) {
 /// A small change can degrade the algorithm without failing any other test. The bounds allow for
 /// randomness; `cargo bench --bench vardiff` prints the actual figures.
 #[test]
-fn the_simulation_gives_the_figures_the_constants_were_chosen_for() {
+fn simulation_results_stay_within_the_tuned_bounds() {
     for target_s in [5.0, 10.0, 30.0] {
         let figures = Figures::measure(Ours::new, target_s, 7, 30);
         println!("target {target_s} s: {figures:?}");
@@ -75,7 +76,7 @@ fn a_steady_worker_keeps_its_difficulty() {
 }
 
 #[test]
-fn a_start_that_is_far_off_is_corrected_both_ways() {
+fn bad_starting_difficulty_is_corrected_in_both_directions() {
     for seed in 1..=20 {
         for start in [10, 500_000] {
             let mut worker = worker(seed, start);
@@ -87,7 +88,7 @@ fn a_start_that_is_far_off_is_corrected_both_ways() {
 }
 
 #[test]
-fn a_faster_and_a_slower_worker_are_followed() {
+fn difficulty_follows_hashrate_changes() {
     for seed in 1..=20 {
         let mut worker = worker(seed, 5_000);
         run(&mut worker, 1_000.0, 1_800);
@@ -101,7 +102,7 @@ fn a_faster_and_a_slower_worker_are_followed() {
 }
 
 #[test]
-fn a_settled_worker_that_falls_silent_is_lowered_within_a_minute_and_not_at_once() {
+fn settled_idle_worker_is_lowered_after_about_a_minute() {
     let (mut vardiff, now) = settled();
     assert!(!vardiff.tick(now + Duration::from_secs(40)));
     assert!(vardiff.tick(now + Duration::from_secs(55)));
@@ -109,7 +110,7 @@ fn a_settled_worker_that_falls_silent_is_lowered_within_a_minute_and_not_at_once
 }
 
 #[test]
-fn shares_that_were_held_up_and_come_at_once_are_no_rise() {
+fn burst_of_delayed_shares_does_not_raise_difficulty() {
     let (mut vardiff, mut now) = settled();
     now += Duration::from_secs(30);
     for _ in 0..6 {
@@ -124,7 +125,7 @@ fn shares_that_were_held_up_and_come_at_once_are_no_rise() {
 }
 
 #[test]
-fn jobs_that_must_be_easier_than_wanted_say_the_same_about_the_worker() {
+fn easier_jobs_give_the_same_hashrate_estimate() {
     let (mut vardiff, mut now) = settled();
     for _ in 0..100 {
         vardiff.applied(now);
@@ -137,7 +138,7 @@ fn jobs_that_must_be_easier_than_wanted_say_the_same_about_the_worker() {
 }
 
 #[test]
-fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
+fn late_easy_shares_do_not_cause_a_second_rise() {
     let (mut vardiff, mut now) = started(100);
     let mut send = |vardiff: &mut Vardiff, count| {
         for _ in 0..count {
@@ -155,21 +156,21 @@ fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
 }
 
 #[test]
-fn a_share_of_a_much_harder_job_is_one_share() {
+fn share_for_a_much_harder_job_counts_as_one() {
     let (mut vardiff, mut now) = settled();
-    while vardiff.difficulty() > AIM.minimum {
+    while vardiff.difficulty() > TARGET.minimum {
         now += Duration::from_secs(5);
         vardiff.tick(now);
         vardiff.applied(now);
     }
     vardiff.record(1_000, now);
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
-fn a_silent_worker_is_lowered_to_the_minimum_and_no_further() {
+fn idle_worker_is_lowered_to_the_minimum() {
     let mut now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 100_000, false, now);
+    let mut vardiff = Vardiff::new(TARGET, 100_000, false, now);
     assert!(!vardiff.tick(now + Duration::from_secs(3_600)), "no job was sent yet");
     vardiff.applied(now);
     assert!(!vardiff.tick(now + Duration::from_secs(20)));
@@ -178,19 +179,19 @@ fn a_silent_worker_is_lowered_to_the_minimum_and_no_further() {
         vardiff.tick(now);
         vardiff.applied(now);
     }
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
 fn a_fixed_difficulty_never_moves_but_is_bounded() {
     let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 1, true, now);
+    let mut vardiff = Vardiff::new(TARGET, 1, true, now);
     vardiff.applied(now);
     for _ in 0..1_000 {
         vardiff.record(10, now);
     }
     assert!(!vardiff.tick(now + Duration::from_secs(3_600)));
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
@@ -203,7 +204,7 @@ fn a_change_of_load_outdates_the_job_until_the_next_one() {
 }
 
 #[test]
-fn nothing_more_is_decided_until_a_change_was_sent() {
+fn no_further_change_until_the_last_one_is_sent() {
     let (mut vardiff, now) = started(100);
     for step in 1..=50 {
         vardiff.record(100, now + Duration::from_millis(step));
@@ -212,7 +213,7 @@ fn nothing_more_is_decided_until_a_change_was_sent() {
 }
 
 #[test]
-fn shares_the_pool_did_not_look_at_are_not_silence() {
+fn unprocessed_shares_do_not_lower_difficulty() {
     let (mut vardiff, mut now) = started(100_000);
     for _ in 0..100 {
         now += Duration::from_secs(10);

@@ -118,14 +118,14 @@ mod tests {
     #[test]
     fn the_128_bit_type_is_found_wherever_it_occurs() {
         let one = [&[U128][..], &1_u128.to_be_bytes()].concat();
-        let places: [(&[u8], &[u8]); 5] = [
+        let positions: [(&[u8], &[u8]); 5] = [
             (&[VALUE], &[]),
             (&[ARRAY, 2, VALUE, U8, 1, VALUE], &[]),
             (&[FIELDS, 1, U8, 1, VALUE], &[]),
             (&[FIELDS, 1], &[VALUE, U8, 1]),
             (&[FIELDS, 1, U8, 1, ARRAY, 1, VALUE], &[]),
         ];
-        for (before, after) in places {
+        for (before, after) in positions {
             let bytes = [before, &one, after].concat();
             assert!(to_json(&bytes).is_some() && has_u128(&bytes), "{bytes:?}");
             assert!(!has_u128(&[before, &[U8, U128], after].concat()));

@@ -6,9 +6,9 @@ use super::*;
 #[derive(Deserialize)]
 struct Vectors {
     valid: Vec<Valid>,
-    integrated: Vec<Refused>,
-    invalid: Vec<Refused>,
-    pool_must_reject: Vec<Refused>,
+    integrated: Vec<Invalid>,
+    invalid: Vec<Invalid>,
+    pool_must_reject: Vec<Invalid>,
     same_key_on_test_networks: String,
 }
 
@@ -20,7 +20,7 @@ struct Valid {
 }
 
 #[derive(Deserialize)]
-struct Refused {
+struct Invalid {
     address: String,
     #[serde(default)]
     why: String,
@@ -56,7 +56,7 @@ fn valid_vectors_parse_and_encode_back() -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_same_key_has_another_text_on_test_networks() -> anyhow::Result<()> {
+fn same_key_has_a_different_address_on_test_networks() -> anyhow::Result<()> {
     let vectors = vectors();
     let main = Address::parse(&vectors.valid[0].address, Network::Mainnet)?;
     let test = Address::from_key(*main.public_key(), Network::Stagenet)?;
@@ -65,8 +65,8 @@ fn the_same_key_has_another_text_on_test_networks() -> anyhow::Result<()> {
 }
 
 #[test]
-fn invalid_vectors_are_refused_on_every_network() {
-    for Refused { address, why } in vectors().invalid {
+fn invalid_vectors_are_rejected_on_every_network() {
+    for Invalid { address, why } in vectors().invalid {
         for network in [Network::Mainnet, Network::Testnet] {
             assert!(Address::parse(&address, network).is_err(), "{why}");
         }
@@ -76,23 +76,23 @@ fn invalid_vectors_are_refused_on_every_network() {
 }
 
 #[test]
-fn what_the_official_parser_accepts_but_cannot_be_paid_is_refused() {
-    for Refused { address, why } in vectors().pool_must_reject {
+fn unpayable_addresses_the_official_parser_accepts_are_rejected() {
+    for Invalid { address, why } in vectors().pool_must_reject {
         assert!(Address::parse(&address, Network::Mainnet).is_err(), "{why}");
     }
 }
 
 #[test]
-fn what_was_copied_along_unseen_is_named() {
+fn error_names_the_invisible_character() {
     for stray in ['\u{200b}', '\u{feff}', ' ', '\n'] {
         let text = format!("{stray}{}", vectors().valid[0].address);
-        let refused = Address::parse(&text, Network::Mainnet);
-        assert_eq!(refused, Err(AddressError::StrayCharacter(stray.into())));
+        let result = Address::parse(&text, Network::Mainnet);
+        assert_eq!(result, Err(AddressError::StrayCharacter(stray.into())));
     }
 }
 
 #[test]
-fn refusals_name_their_reason() {
+fn errors_name_their_cause() {
     use AddressError::*;
     let integrated = Address::parse(&vectors().integrated[0].address, Network::Testnet);
     assert_eq!(integrated, Err(Integrated));
@@ -114,7 +114,7 @@ fn refusals_name_their_reason() {
 }
 
 #[test]
-fn an_integrated_address_of_the_official_wallet_keeps_its_key_and_data() -> anyhow::Result<()> {
+fn official_integrated_address_keeps_its_key_and_data() -> anyhow::Result<()> {
     let text = &vectors().integrated[0].address;
     let address = Address::parse_payee(text, Network::Testnet)?;
     let data = serde_json::json!({
@@ -130,8 +130,7 @@ fn an_integrated_address_of_the_official_wallet_keeps_its_key_and_data() -> anyh
 }
 
 #[test]
-fn the_longest_integrated_address_fits_the_ledger_and_a_longer_one_is_named() -> anyhow::Result<()>
-{
+fn longest_integrated_address_fits_and_a_longer_one_is_rejected() -> anyhow::Result<()> {
     let key = *Address::parse(&vectors().valid[0].address, Network::Mainnet)?.public_key();
     let with_blob = |total: usize| {
         let length = u16::try_from(total - 4).expect("short").to_be_bytes();
@@ -146,7 +145,7 @@ fn the_longest_integrated_address_fits_the_ledger_and_a_longer_one_is_named() ->
 }
 
 #[test]
-fn the_empty_key_is_refused() -> anyhow::Result<()> {
+fn zero_key_is_rejected() -> anyhow::Result<()> {
     assert_eq!(Address::from_key([0; 32], Network::Mainnet), Err(AddressError::ZeroKey));
     let text = bech32::encode::<Bech32>(Hrp::parse("xel")?, &[0; 33])?.replacen('1', ":", 1);
     assert_eq!(Address::parse(&text, Network::Mainnet), Err(AddressError::ZeroKey));
@@ -157,21 +156,21 @@ proptest! {
     #![proptest_config(crate::testing::proptest_config())]
 
     #[test]
-    fn any_text_is_refused_or_is_its_own_canonical_form(text in "(xel:|xet:)?[a-z0-9:]{0,80}") {
+    fn any_text_is_rejected_or_canonical(text in "(xel:|xet:)?[a-z0-9:]{0,80}") {
         if let Ok(address) = Address::parse(&text, Network::Mainnet) {
             prop_assert_eq!(address.as_str(), &text);
         }
     }
 
     #[test]
-    fn any_key_is_refused_or_round_trips(key in any::<[u8; 32]>()) {
+    fn any_key_is_rejected_or_round_trips(key in any::<[u8; 32]>()) {
         if let Ok(address) = Address::from_key(key, Network::Testnet) {
             prop_assert_eq!(Address::parse(address.as_str(), Network::Testnet), Ok(address));
         }
     }
 
     #[test]
-    fn one_changed_character_is_always_noticed(index in 4_usize..63, replacement in "[a-z0-9]") {
+    fn single_character_change_is_detected(index in 4_usize..63, replacement in "[a-z0-9]") {
         let good = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
         let mut changed = good.to_owned();
         changed.replace_range(index..=index, &replacement);

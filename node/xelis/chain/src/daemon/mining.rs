@@ -14,7 +14,7 @@ pub trait MiningDaemon: ChainReader {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>>;
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>>;
 
     /// Returns whether reads are served by this node's own daemons, whose events it subscribes to.
     /// Otherwise only polling detects a new block.
@@ -46,12 +46,12 @@ pub struct Template {
 
 /// A daemon's response to a submitted block.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum SubmitBlockAnswer {
+pub enum SubmitBlockResponse {
     /// The block is valid and stored. It may be ordered later, or never.
     Accepted,
     /// The daemon already had the block.
     AlreadyInChain,
-    Refused {
+    Rejected {
         /// The daemon's error kind; `UNSPECIFIED` if it gave none.
         kind: String,
         message: String,
@@ -60,7 +60,7 @@ pub enum SubmitBlockAnswer {
 
 /// Error kinds that depend only on the block and its parents, so that no daemon will accept it
 /// later.
-const FINAL_BLOCK_REFUSALS: [&str; 10] = [
+const PERMANENT_BLOCK_REJECTIONS: [&str; 10] = [
     "DEAD_TX_FROM_TIPS",
     "INVALID_BLOCK_HEIGHT",
     "INVALID_BLOCK_HEIGHT_STABLE_HEIGHT",
@@ -73,14 +73,14 @@ const FINAL_BLOCK_REFUSALS: [&str; 10] = [
     "TIP_TOO_FAR_BACK",
 ];
 
-impl SubmitBlockAnswer {
+impl SubmitBlockResponse {
     /// Returns whether the block was rejected for a possibly temporary reason: a parent or
     /// transaction that the daemon does not know yet, a slow clock, an internal failure, or an
     /// unspecified error.
-    pub fn may_be_taken_later(&self) -> bool {
+    pub fn is_retryable(&self) -> bool {
         match self {
             Self::Accepted | Self::AlreadyInChain => false,
-            Self::Refused { kind, .. } => !FINAL_BLOCK_REFUSALS.contains(&kind.as_str()),
+            Self::Rejected { kind, .. } => !PERMANENT_BLOCK_REJECTIONS.contains(&kind.as_str()),
         }
     }
 }

@@ -33,7 +33,7 @@ pub trait PayoutDaemon: ChainReader {
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>>;
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>>;
 
     /// Returns where the transaction was executed, stable or not; `None` if it is not executed.
     fn execution(&self, tx: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>>;
@@ -43,13 +43,13 @@ pub trait PayoutDaemon: ChainReader {
 
     /// Returns the currently healthy daemons of a set, for decisions that need confirmation from
     /// several daemons. Empty for a single daemon.
-    fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
+    fn healthy_members(&self) -> Vec<Arc<dyn PayoutDaemon>> {
         Vec::new()
     }
 
     /// Returns the name and problem of each configured daemon that is currently unhealthy, for
     /// irreversible decisions.
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn unhealthy_members(&self) -> Vec<(String, String)> {
         Vec::new()
     }
 }
@@ -57,7 +57,7 @@ pub trait PayoutDaemon: ChainReader {
 /// A daemon's response to a submitted transaction. It is never proof of the outcome; only execution
 /// at or below the stable topoheight is.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum SubmitTransactionAnswer {
+pub enum SubmitTransactionResponse {
     /// Added to the mempool.
     Accepted,
     /// Already in the mempool.
@@ -66,20 +66,11 @@ pub enum SubmitTransactionAnswer {
     AlreadyExecuted,
     /// Another pending transaction has this nonce, or the nonce is invalid
     /// (`TX_NONCE_ALREADY_USED`, `INVALID_NONCE`, `INVALID_TX_NONCE_MEMPOOL_CACHE`).
-    NonceConflict {
-        kind: String,
-        message: String,
-    },
+    NonceConflict { kind: String, message: String },
     /// Wait and resend (`INVALID_REFERENCE_BLOCK_HEIGHT` after a reorder, mempool full).
-    TryLater {
-        kind: String,
-        message: String,
-    },
+    TryLater { kind: String, message: String },
     /// Rejected for any other reason.
-    Refused {
-        kind: String,
-        message: String,
-    },
+    Rejected { kind: String, message: String },
 }
 
 /// The block that executed a transaction. A reorder before stability may undo it.

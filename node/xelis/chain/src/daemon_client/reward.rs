@@ -11,18 +11,18 @@ use tokio::time::Instant;
 /// The newest reward and the time when it was received.
 #[derive(Debug, Default)]
 pub(super) struct LastReward {
-    said: Mutex<Option<(u64, Instant)>>,
+    latest: Mutex<Option<(u64, Instant)>>,
 }
 
 impl LastReward {
     pub(super) fn note(&self, reward_atomic: u64) {
-        *self.said.lock() = Some((reward_atomic, Instant::now()));
+        *self.latest.lock() = Some((reward_atomic, Instant::now()));
     }
 
     /// Returns the reward in atomic units, if it is not older than `age_max`.
-    pub(super) fn known_for(&self, age_max: Duration) -> Option<u64> {
-        let said = *self.said.lock();
-        said.filter(|(_, at)| at.elapsed() <= age_max).map(|(reward_atomic, _)| reward_atomic)
+    pub(super) fn get_within(&self, age_max: Duration) -> Option<u64> {
+        let latest = *self.latest.lock();
+        latest.filter(|(_, at)| at.elapsed() <= age_max).map(|(reward_atomic, _)| reward_atomic)
     }
 }
 
@@ -33,15 +33,15 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_reward_is_known_until_it_is_too_old_and_the_newest_counts() {
+    async fn newest_reward_is_cached_until_it_is_too_old() {
         let (reward, age_max) = (LastReward::default(), Duration::from_secs(10));
-        assert_eq!(reward.known_for(age_max), None);
+        assert_eq!(reward.get_within(age_max), None);
         reward.note(5);
         reward.note(4);
         time::advance(age_max).await;
-        assert_eq!(reward.known_for(age_max), Some(4));
+        assert_eq!(reward.get_within(age_max), Some(4));
         time::advance(Duration::from_millis(1)).await;
-        assert_eq!(reward.known_for(age_max), None);
-        assert_eq!(reward.known_for(age_max * 2), Some(4));
+        assert_eq!(reward.get_within(age_max), None);
+        assert_eq!(reward.get_within(age_max * 2), Some(4));
     }
 }

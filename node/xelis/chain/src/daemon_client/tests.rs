@@ -2,14 +2,14 @@ use raftpool_pow::Algorithm;
 
 use super::*;
 use crate::testing::{
-    Exchange, FakeEndpoint, POOL, Reply, assert_says, exchange, pool, recorded_calls,
+    Exchange, FakeEndpoint, POOL, Reply, assert_contains, exchange, pool, recorded_calls,
 };
 
 mod blocks;
 mod rewards;
 mod transactions;
 
-use transactions::in_other_words;
+use transactions::with_generic_errors;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -25,7 +25,7 @@ async fn replay(exchanges: &[&Exchange]) -> (FakeEndpoint, DaemonClient) {
     (endpoint, client)
 }
 
-async fn answering(reply: Reply) -> (FakeEndpoint, DaemonClient) {
+async fn responding_with(reply: Reply) -> (FakeEndpoint, DaemonClient) {
     let endpoint = FakeEndpoint::start(move |_| reply.clone()).await;
     let client = client(&endpoint);
     (endpoint, client)
@@ -61,30 +61,31 @@ async fn info_is_read_and_the_network_checked() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn sync_status_knows_p2p_off_from_other_errors() -> anyhow::Result<()> {
+async fn sync_status_distinguishes_disabled_p2p_from_other_errors() -> anyhow::Result<()> {
     let mut off = exchange("daemon", "p2p_status", "");
     let topoheight = exchange("daemon", "get_topoheight", "");
     let alone = SyncStatus { our_topoheight: 8, best_topoheight: None, peers: 0 };
-    for answer in [off.response.clone(), in_other_words(&off.response)] {
-        off.response = answer;
+    for response in [off.response.clone(), with_generic_errors(&off.response)] {
+        off.response = response;
         let (_endpoint, client) = replay(&[&off, &topoheight]).await;
         assert_eq!(client.sync_status().await?, alone);
     }
     for (code, kind) in
         [(-32603, "INTERNAL_ERROR"), (-32004, "POISON_ERROR"), (-32601, "METHOD_NOT_FOUND")]
     {
-        let (_endpoint, client) = answering(Reply::error(code, kind, "P2p is not running")).await;
+        let (_endpoint, client) =
+            responding_with(Reply::error(code, kind, "P2p is not running")).await;
         assert!(client.sync_status().await.is_err());
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn one_peer_cannot_make_the_daemon_look_behind() -> anyhow::Result<()> {
+async fn best_topoheight_is_capped_at_the_peer_median() -> anyhow::Result<()> {
     for (best, median, expected) in
         [(1_000_000, Some(120), 120), (120, Some(130), 120), (120, None, 120)]
     {
-        let (_endpoint, client) = answering(Reply::result(json!({
+        let (_endpoint, client) = responding_with(Reply::result(json!({
             "peer_count": 9, "max_peers": 32, "tag": null, "peer_id": 1,
             "our_topoheight": 119, "best_topoheight": best, "median_topoheight": median,
         })))
@@ -120,7 +121,7 @@ async fn every_recorded_template_is_read() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_template_that_does_not_fit_is_refused() {
+async fn inconsistent_template_is_rejected() {
     let good = exchange("daemon", "get_block_template", "").response["result"].clone();
     for (field, value, problem) in [
         ("height", json!(10), "height 9"),
@@ -128,19 +129,19 @@ async fn a_template_that_does_not_fit_is_refused() {
         ("difficulty", json!("0"), "difficulty `0`"),
         ("template", json!("0600"), "truncated after 2 bytes"),
     ] {
-        let mut answer = good.clone();
-        answer[field] = value;
-        let (_endpoint, client) = answering(Reply::result(answer)).await;
+        let mut response = good.clone();
+        response[field] = value;
+        let (_endpoint, client) = responding_with(Reply::result(response)).await;
         let error = client.template(&pool()).await.expect_err(problem);
-        assert_says(&error, problem);
+        assert_contains(&error, problem);
     }
-    let (_endpoint, client) = answering(Reply::result(good)).await;
+    let (_endpoint, client) = responding_with(Reply::result(good)).await;
     let own = Address::parse(
         "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
         Network::Devnet,
     );
     let error = client.template(&own.expect("an address")).await.expect_err("another key");
-    assert_says(&error, "pays a different miner key");
+    assert_contains(&error, "pays a different miner key");
 }
 
 #[tokio::test]
@@ -154,7 +155,7 @@ async fn difficulties_beyond_64_bits_are_read() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()> {
+async fn recorded_block_submissions_are_classified() -> anyhow::Result<()> {
     let mut seen = [0; 3];
     for recorded in recorded_calls("submit_block") {
         let bytes = hex::decode(recorded.param("block_template"))?;
@@ -162,20 +163,20 @@ async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()
             continue;
         };
         let (endpoint, client) = replay(&[&recorded]).await;
-        let answer = client.submit_block(&header).await?;
+        let response = client.submit_block(&header).await?;
         let sent = &endpoint.requests()[0]["params"];
         assert_eq!(*sent, json!({"block_template": recorded.param("block_template")}));
         let error = &recorded.response["error"];
-        match answer {
-            SubmitBlockAnswer::Accepted => {
+        match response {
+            SubmitBlockResponse::Accepted => {
                 assert_eq!(recorded.response["result"], true);
                 seen[0] += 1;
             }
-            SubmitBlockAnswer::AlreadyInChain => {
+            SubmitBlockResponse::AlreadyInChain => {
                 assert_eq!(error["kind"], "ALREADY_IN_CHAIN");
                 seen[1] += 1;
             }
-            SubmitBlockAnswer::Refused { kind, message } => {
+            SubmitBlockResponse::Rejected { kind, message } => {
                 assert_eq!((&error["kind"], &error["message"]), (&json!(kind), &json!(message)));
                 seen[2] += 1;
             }
@@ -186,35 +187,35 @@ async fn every_recorded_block_submission_gets_its_meaning() -> anyhow::Result<()
 }
 
 #[tokio::test]
-async fn a_refused_block_that_the_daemon_has_is_in_chain() -> anyhow::Result<()> {
+async fn rejected_block_known_to_the_daemon_is_already_in_chain() -> anyhow::Result<()> {
     let header = client_header().await?;
-    let refused = Reply::error(-32004, "UNSPECIFIED", "Computer says no");
+    let rejection = Reply::error(-32004, "UNSPECIFIED", "Computer says no");
     let mut known = exchange("daemon", "get_block_by_hash", "").response;
     known["result"]["hash"] = json!(header.block_hash());
-    for (look_up, is_in_chain) in
+    for (lookup, is_in_chain) in
         [(Reply::Rpc(known), true), (Reply::error(-32004, "UNSPECIFIED", "no"), false)]
     {
-        let refused = refused.clone();
+        let rejection = rejection.clone();
         let endpoint = FakeEndpoint::start(move |request| match request["method"].as_str() {
-            Some("submit_block") => refused.clone(),
-            _ => look_up.clone(),
+            Some("submit_block") => rejection.clone(),
+            _ => lookup.clone(),
         })
         .await;
-        let answer = client(&endpoint).submit_block(&header).await?;
-        assert_eq!(answer == SubmitBlockAnswer::AlreadyInChain, is_in_chain, "{answer:?}");
+        let response = client(&endpoint).submit_block(&header).await?;
+        assert_eq!(response == SubmitBlockResponse::AlreadyInChain, is_in_chain, "{response:?}");
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn what_is_no_judgement_about_a_block_is_an_error() -> anyhow::Result<()> {
+async fn daemon_failure_on_block_submission_is_an_error() -> anyhow::Result<()> {
     let header = client_header().await?;
     for (reply, is_ambiguous) in [
         (Reply::result(json!(false)), true),
         (Reply::error(-32601, "METHOD_NOT_FOUND", "getwork is off"), false),
         (Reply::error(-32004, "DATABASE_ERROR", "the disk is full"), false),
     ] {
-        let (_endpoint, client) = answering(reply).await;
+        let (_endpoint, client) = responding_with(reply).await;
         let error = client.submit_block(&header).await.expect_err("no answer");
         assert_eq!(error.is_ambiguous(), is_ambiguous, "{error}");
     }
@@ -228,11 +229,12 @@ async fn client_header() -> anyhow::Result<BlockHeader> {
 }
 
 #[tokio::test]
-async fn an_account_without_nonce_has_zero() -> anyhow::Result<()> {
-    let exchange = Exchange::made_up("has_nonce", json!({"result": {"exist": false}}));
+async fn missing_nonce_is_zero() -> anyhow::Result<()> {
+    let exchange = Exchange::synthetic("has_nonce", json!({"result": {"exist": false}}));
     let (_endpoint, client) = replay(&[&exchange]).await;
     assert_eq!(client.nonce(&pool()).await?, 0);
-    let (_endpoint, client) = answering(Reply::error(-32004, "UNSPECIFIED", "not found")).await;
+    let (_endpoint, client) =
+        responding_with(Reply::error(-32004, "UNSPECIFIED", "not found")).await;
     assert!(client.nonce(&pool()).await.is_err());
     Ok(())
 }
@@ -261,11 +263,11 @@ async fn stable_nonce(
         let method = if index == 0 { "get_nonce" } else { "get_nonce_at_topoheight" };
         let result =
             json!({"nonce": nonce, "topoheight": topoheight, "previous_topoheight": previous});
-        script.push(Exchange::made_up(method, json!({"result": result})));
+        script.push(Exchange::synthetic(method, json!({"result": result})));
     }
     let endpoint = FakeEndpoint::replaying(script).await;
-    let answer = client(&endpoint).stable_nonce(&pool()).await;
-    (endpoint, answer)
+    let response = client(&endpoint).stable_nonce(&pool()).await;
+    (endpoint, response)
 }
 
 #[tokio::test]
@@ -285,7 +287,7 @@ async fn the_stable_nonce_is_found_by_walking_back() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_walk_that_does_not_go_back_is_an_error() {
+async fn inconsistent_nonce_history_is_an_error() {
     for changes in [
         vec![(3, None, Some(46))],
         vec![(3, Some(73), Some(73))],

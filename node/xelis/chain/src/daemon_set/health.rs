@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::{sync::watch, time};
 use tracing::{info, warn};
 
-use super::peers::{Company, PeersNeeded};
+use super::peers::{PeerMonitor, PeersNeeded};
 use crate::{daemon::Daemon, error::ChainError, network::Network};
 
 /// Limits of the health checks.
@@ -21,7 +21,7 @@ pub struct HealthSettings {
     /// Whether a daemon without peers is considered isolated.
     pub peers_needed: PeersNeeded,
     /// How long a daemon may be without the required peers.
-    pub alone_max: Duration,
+    pub isolation_grace: Duration,
 }
 
 impl Default for HealthSettings {
@@ -34,7 +34,7 @@ impl Default for HealthSettings {
             behind_max: 8,
             peers_needed: PeersNeeded::Never,
             // Peers come and go, and a restarted daemon needs a moment to find some.
-            alone_max: Duration::from_secs(30),
+            isolation_grace: Duration::from_secs(30),
         }
     }
 }
@@ -63,12 +63,12 @@ pub struct DaemonHealth {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Observation {
     Unchecked,
-    Answering {
+    Responding {
         height: u64,
         topoheight: u64,
         peers_topoheight: Option<u64>,
         /// Whether the daemon has been without the required peers for too long.
-        is_cut_off: bool,
+        is_isolated: bool,
     },
     OnWrongNetwork {
         problem: String,
@@ -79,13 +79,13 @@ enum Observation {
 }
 
 /// The last observation of every daemon, shared by the checks and the calls.
-pub(super) struct Board {
+pub(super) struct HealthTracker {
     names: Vec<String>,
     behind_max: u64,
     observations: watch::Sender<Vec<Observation>>,
 }
 
-impl Board {
+impl HealthTracker {
     pub(super) fn new(names: Vec<String>, behind_max: u64) -> Self {
         let observations = watch::Sender::new(vec![Observation::Unchecked; names.len()]);
         Self { names, behind_max, observations }
@@ -99,13 +99,13 @@ impl Board {
     }
 
     pub(super) fn healthy(&self) -> Vec<usize> {
-        let problems = judge(&self.observations.borrow(), self.behind_max);
+        let problems = evaluate(&self.observations.borrow(), self.behind_max);
         let indexed = problems.iter().enumerate();
         indexed.filter(|(_, problem)| problem.is_none()).map(|(index, _)| index).collect()
     }
 
     /// Returns the indexes of all daemons except those known to be on another network.
-    pub(super) fn on_the_network(&self) -> Vec<usize> {
+    pub(super) fn on_same_network(&self) -> Vec<usize> {
         let observations = self.observations.borrow();
         let usable =
             |index: &usize| !matches!(observations[*index], Observation::OnWrongNetwork { .. });
@@ -114,13 +114,13 @@ impl Board {
 
     pub(super) fn health(&self) -> Vec<DaemonHealth> {
         let observations = self.observations.borrow().clone();
-        let problems = judge(&observations, self.behind_max);
+        let problems = evaluate(&observations, self.behind_max);
         let seen = self.names.iter().zip(observations).zip(problems);
         seen.map(|((name, observation), problem)| DaemonHealth {
             name: name.clone(),
             healthy: problem.is_none(),
             height: match observation {
-                Observation::Answering { height, .. } => Some(height),
+                Observation::Responding { height, .. } => Some(height),
                 _ => None,
             },
             problem,
@@ -147,16 +147,16 @@ impl Board {
     pub(super) fn note_failure(&self, index: usize, error: &ChainError) {
         match error {
             ChainError::Rpc { .. } | ChainError::NoHealthyDaemon { .. } => {}
-            error => self.record(index, Observation::of_failure(error)),
+            error => self.record(index, Observation::from_error(error)),
         }
     }
 
     fn record(&self, index: usize, observation: Observation) {
         self.observations.send_modify(|observations| {
-            let before = judge(observations, self.behind_max);
+            let before = evaluate(observations, self.behind_max);
             let first_time = observations[index] == Observation::Unchecked;
             observations[index] = observation;
-            let after = judge(observations, self.behind_max);
+            let after = evaluate(observations, self.behind_max);
             for (daemon, (before, after)) in before.iter().zip(&after).enumerate() {
                 if before.is_none() != after.is_none() || (first_time && daemon == index) {
                     self.log(daemon, after.as_deref());
@@ -176,7 +176,7 @@ impl Board {
 }
 
 impl Observation {
-    fn of_failure(error: &ChainError) -> Self {
+    fn from_error(error: &ChainError) -> Self {
         let problem = error.with_causes();
         match error {
             ChainError::WrongNetwork { .. } => Self::OnWrongNetwork { problem },
@@ -186,9 +186,9 @@ impl Observation {
 }
 
 /// Returns each daemon's problem, or `None` if it is healthy.
-fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
+fn evaluate(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
     let topoheights = observations.iter().filter_map(|observation| match observation {
-        Observation::Answering { topoheight, .. } => Some(*topoheight),
+        Observation::Responding { topoheight, .. } => Some(*topoheight),
         _ => None,
     });
     let best = topoheights.max().unwrap_or(0);
@@ -197,39 +197,39 @@ fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
         Observation::OnWrongNetwork { problem } | Observation::Failing { problem } => {
             Some(problem.clone())
         }
-        Observation::Answering { topoheight, .. } if best - topoheight > behind_max => Some(
+        Observation::Responding { topoheight, .. } if best - topoheight > behind_max => Some(
             format!("it is at topoheight {topoheight}, but another configured daemon is at {best}"),
         ),
-        Observation::Answering { topoheight, peers_topoheight: Some(peers), .. }
+        Observation::Responding { topoheight, peers_topoheight: Some(peers), .. }
             if peers.saturating_sub(*topoheight) > behind_max =>
         {
             Some(format!(
                 "it is still syncing: it is at topoheight {topoheight}, and its peers are at {peers}"
             ))
         }
-        Observation::Answering { is_cut_off: true, .. } => Some(
+        Observation::Responding { is_isolated: true, .. } => Some(
             "it has no peers: it may be isolated, or running an outdated version on a dead chain"
                 .to_owned(),
         ),
-        Observation::Answering { .. } => None,
+        Observation::Responding { .. } => None,
     };
     observations.iter().map(problem).collect()
 }
 
 /// Checks one daemon periodically.
 pub(super) async fn watch(
-    board: Arc<Board>,
+    board: Arc<HealthTracker>,
     index: usize,
     daemon: Arc<dyn Daemon>,
     network: Network,
     settings: HealthSettings,
 ) {
-    let mut company = Company::new(settings.peers_needed, settings.alone_max);
+    let mut peer_monitor = PeerMonitor::new(settings.peers_needed, settings.isolation_grace);
     loop {
-        let checking = check(&*daemon, network, &mut company);
+        let checking = check(&*daemon, network, &mut peer_monitor);
         let observation = match time::timeout(settings.deadline, checking).await {
             Ok(Ok(observation)) => observation,
-            Ok(Err(error)) => Observation::of_failure(&error),
+            Ok(Err(error)) => Observation::from_error(&error),
             Err(_) => Observation::Failing {
                 problem: format!(
                     "it did not pass the health check within {} ms",
@@ -245,7 +245,7 @@ pub(super) async fn watch(
 async fn check(
     daemon: &dyn Daemon,
     network: Network,
-    company: &mut Company,
+    peer_monitor: &mut PeerMonitor,
 ) -> Result<Observation, ChainError> {
     let info = daemon.info().await?;
     if info.network != network {
@@ -255,13 +255,13 @@ async fn check(
             found: info.network,
         });
     }
-    let (peers_topoheight, is_cut_off) = match daemon.sync_status().await {
-        Ok(status) => (status.best_topoheight, company.is_cut_off(&status)),
+    let (peers_topoheight, is_isolated) = match daemon.sync_status().await {
+        Ok(status) => (status.best_topoheight, peer_monitor.is_isolated(&status)),
         // The daemon may have disabled this method. It is then compared only with the rest of the
         // set.
         Err(ChainError::Rpc { .. }) => (None, false),
         Err(error) => return Err(error),
     };
     let (height, topoheight) = (info.height, info.topoheight);
-    Ok(Observation::Answering { height, topoheight, peers_topoheight, is_cut_off })
+    Ok(Observation::Responding { height, topoheight, peers_topoheight, is_isolated })
 }

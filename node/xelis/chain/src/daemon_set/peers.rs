@@ -43,24 +43,24 @@ impl PeersNeeded {
 }
 
 /// Tracks how long a daemon has been without the required peers.
-pub(super) struct Company {
+pub(super) struct PeerMonitor {
     needed: PeersNeeded,
-    alone_max: Duration,
-    alone_since: Option<Instant>,
+    isolation_grace: Duration,
+    peerless_since: Option<Instant>,
 }
 
-impl Company {
-    pub(super) fn new(needed: PeersNeeded, alone_max: Duration) -> Self {
-        Self { needed, alone_max, alone_since: None }
+impl PeerMonitor {
+    pub(super) fn new(needed: PeersNeeded, isolation_grace: Duration) -> Self {
+        Self { needed, isolation_grace, peerless_since: None }
     }
 
     /// Records a new status, and returns whether the daemon has lacked peers for too long.
-    pub(super) fn is_cut_off(&mut self, status: &SyncStatus) -> bool {
+    pub(super) fn is_isolated(&mut self, status: &SyncStatus) -> bool {
         if self.needed.are_met_by(status) {
-            self.alone_since = None;
+            self.peerless_since = None;
             return false;
         }
-        let since = *self.alone_since.get_or_insert_with(Instant::now);
-        since.elapsed() >= self.alone_max
+        let since = *self.peerless_since.get_or_insert_with(Instant::now);
+        since.elapsed() >= self.isolation_grace
     }
 }

@@ -9,8 +9,8 @@ use super::*;
 use crate::{
     daemon_client::DaemonClient,
     testing::{
-        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_says, clock::hide_stalls, eventually,
-        exchange, pool, refused_url, soon,
+        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_contains, clock::hide_stalls, eventually,
+        exchange, pool, unreachable_url, with_timeout,
     },
 };
 
@@ -22,7 +22,7 @@ const QUICK: HealthSettings = HealthSettings {
     deadline: DEADLINE,
     behind_max: 8,
     peers_needed: PeersNeeded::Never,
-    alone_max: Duration::ZERO,
+    isolation_grace: Duration::ZERO,
 };
 /// Settings that check only once within a test.
 const ONCE: HealthSettings = HealthSettings { interval: DEADLINE, ..QUICK };
@@ -34,11 +34,11 @@ fn client(url: &str, timeout: Duration) -> Arc<dyn Daemon> {
 async fn start(urls: &[&str], settings: HealthSettings) -> Arc<DaemonSet> {
     let daemons = urls.iter().map(|url| client(url, NEVER)).collect();
     let set = DaemonSet::start_with(daemons, Network::Devnet, settings);
-    soon("the first checks", set.board.wait_until_checked()).await;
+    with_timeout("the first checks", set.board.wait_until_checked()).await;
     set
 }
 
-async fn two(settings: HealthSettings) -> (FakeDaemon, FakeDaemon, Arc<DaemonSet>) {
+async fn start_two(settings: HealthSettings) -> (FakeDaemon, FakeDaemon, Arc<DaemonSet>) {
     let (first, second) = (FakeDaemon::start().await, FakeDaemon::start().await);
     let set = start(&[&first.endpoint.url, &second.endpoint.url], settings).await;
     (first, second, set)
@@ -48,7 +48,7 @@ fn is_healthy(set: &DaemonSet) -> Vec<bool> {
     set.health().iter().map(|health| health.healthy).collect()
 }
 
-async fn health_becomes(set: &DaemonSet, expected: &[bool], what: &str) {
+async fn wait_for_health(set: &DaemonSet, expected: &[bool], what: &str) {
     eventually(what, || is_healthy(set) == expected).await;
 }
 
@@ -66,33 +66,33 @@ async fn nonce(set: &DaemonSet) -> u64 {
 }
 
 #[tokio::test]
-async fn reads_go_to_the_first_fail_over_and_return() {
-    let (first, second, set) = two(QUICK).await;
+async fn reads_fail_over_and_return_to_the_first_daemon() {
+    let (first, second, set) = start_two(QUICK).await;
     first.set(|state| state.nonce = 1);
     second.set(|state| state.nonce = 2);
     assert_eq!(nonce(&set).await, 1);
 
-    first.set(|state| state.trouble = Some(Reply::Raw(503, b"starting".to_vec())));
+    first.set(|state| state.fault = Some(Reply::Raw(503, b"starting".to_vec())));
     assert_eq!(nonce(&set).await, 2, "without waiting for a health check");
-    health_becomes(&set, &[false, true], "the first is unhealthy").await;
-    assert_says(problem(&set, 0), "HTTP status 503: starting");
+    wait_for_health(&set, &[false, true], "the first is unhealthy").await;
+    assert_contains(problem(&set, 0), "HTTP status 503: starting");
     assert_eq!(set.health()[0].height, None);
     // The first daemon is now listed as unhealthy.
-    let missing = set.missing_opinions();
-    assert_eq!((set.opinions().len(), missing.len()), (1, 1));
+    let missing = set.unhealthy_members();
+    assert_eq!((set.healthy_members().len(), missing.len()), (1, 1));
     assert_eq!(missing[0].0, set.health()[0].name);
 
-    first.set(|state| state.trouble = None);
-    health_becomes(&set, &[true, true], "the first is back").await;
+    first.set(|state| state.fault = None);
+    wait_for_health(&set, &[true, true], "the first is back").await;
     assert_eq!(nonce(&set).await, 1);
     assert_eq!(set.health()[0].height, Some(100));
-    assert!(set.missing_opinions().is_empty());
+    assert!(set.unhealthy_members().is_empty());
 }
 
 #[tokio::test]
-async fn a_call_that_hangs_or_babbles_fails_over_and_is_remembered() {
+async fn timeout_or_garbage_fails_over_and_marks_the_daemon_unhealthy() {
     hide_stalls();
-    for trouble in [Reply::Never, Reply::Raw(200, b"<html>".to_vec())] {
+    for fault in [Reply::Never, Reply::Raw(200, b"<html>".to_vec())] {
         let (first, second) = (FakeDaemon::start().await, FakeDaemon::start().await);
         second.set(|state| state.nonce = 2);
         let daemons = vec![
@@ -100,29 +100,29 @@ async fn a_call_that_hangs_or_babbles_fails_over_and_is_remembered() {
             client(&second.endpoint.url, NEVER),
         ];
         let set = DaemonSet::start_with(daemons, Network::Devnet, ONCE);
-        soon("the first checks", set.board.wait_until_checked()).await;
-        first.set(|state| state.trouble = Some(trouble));
+        with_timeout("the first checks", set.board.wait_until_checked()).await;
+        first.set(|state| state.fault = Some(fault));
         assert_eq!(nonce(&set).await, 2);
-        let asked = first.endpoint.requests().len();
+        let request_count = first.endpoint.requests().len();
         assert_eq!(nonce(&set).await, 2);
-        assert_eq!(first.endpoint.requests().len(), asked, "the next call knows");
+        assert_eq!(first.endpoint.requests().len(), request_count, "the next call knows");
     }
 }
 
 #[tokio::test]
-async fn a_refusal_is_asked_elsewhere_but_is_no_sickness() {
-    let (first, second, set) = two(ONCE).await;
-    first.set(|state| state.trouble = Some(Reply::error(-32603, "INTERNAL", "no")));
+async fn rpc_error_fails_over_without_affecting_health() {
+    let (first, second, set) = start_two(ONCE).await;
+    first.set(|state| state.fault = Some(Reply::error(-32603, "INTERNAL", "no")));
     second.set(|state| state.nonce = 2);
     assert_eq!(nonce(&set).await, 2);
     assert_eq!(is_healthy(&set), [true, true]);
-    second.set(|state| state.trouble = Some(Reply::error(-32603, "INTERNAL", "second")));
+    second.set(|state| state.fault = Some(Reply::error(-32603, "INTERNAL", "second")));
     let error = set.info().await.expect_err("both refuse");
     assert!(matches!(error, ChainError::Rpc { .. }), "{error:?}");
 }
 
 #[tokio::test]
-async fn another_network_is_named_and_never_used() {
+async fn daemon_on_another_network_is_reported_and_never_used() {
     let (wrong, right) = (FakeDaemon::start().await, FakeDaemon::start().await);
     wrong.set(|state| {
         state.network = Network::Testnet;
@@ -142,31 +142,31 @@ async fn another_network_is_named_and_never_used() {
 }
 
 #[tokio::test]
-async fn a_trait_object_on_another_network_is_refused_too() {
+async fn set_checks_the_network_independently_of_the_client() {
     let fake = FakeDaemon::start().await;
     let daemon = client(&fake.endpoint.url, DEADLINE);
     let set = DaemonSet::start_with(vec![daemon], Network::Mainnet, ONCE);
     let error = set.info().await.expect_err("the client is for devnet, the set for mainnet");
-    assert_says(&error, "is on devnet, but the pool is configured for mainnet");
+    assert_contains(&error, "is on devnet, but the pool is configured for mainnet");
 }
 
 #[tokio::test]
-async fn a_daemon_behind_the_list_or_behind_its_peers_is_not_read() {
-    let (first, second, set) = two(QUICK).await;
+async fn daemon_behind_the_set_or_its_peers_is_not_read() {
+    let (first, second, set) = start_two(QUICK).await;
     first.set(|state| state.height = 100);
     second.set(|state| state.height = 108);
     eventually("the second moved", || set.health()[1].height == Some(108)).await;
     assert_eq!(is_healthy(&set), [true, true], "eight behind is usual");
     second.set(|state| state.height = 109);
-    health_becomes(&set, &[false, true], "the first is too far behind").await;
-    assert_says(problem(&set, 0), "topoheight 100");
+    wait_for_health(&set, &[false, true], "the first is too far behind").await;
+    assert_contains(problem(&set, 0), "topoheight 100");
     assert_eq!(set.info().await.expect("the second").height, 109);
 
     first.set(|state| state.height = 109);
-    health_becomes(&set, &[true, true], "the first caught up").await;
+    wait_for_health(&set, &[true, true], "the first caught up").await;
     first.set(|state| state.peers_topoheight = Some(118));
-    health_becomes(&set, &[false, true], "the peers are ahead").await;
-    assert_says(problem(&set, 0), "still syncing");
+    wait_for_health(&set, &[false, true], "the peers are ahead").await;
+    assert_contains(problem(&set, 0), "still syncing");
 }
 
 /// Starts a daemon with an adjustable number of peers. It always appears synced.
@@ -186,28 +186,28 @@ async fn daemon_with_peers(peers: &Arc<AtomicU64>) -> FakeEndpoint {
 }
 
 #[tokio::test]
-async fn a_daemon_that_stays_without_peers_is_not_used_until_it_has_some() {
+async fn isolated_daemon_is_unused_until_it_has_peers() {
     let peers = Arc::new(AtomicU64::new(1));
     let endpoint = daemon_with_peers(&peers).await;
     let settings = HealthSettings {
         peers_needed: PeersNeeded::on(Network::Mainnet),
-        alone_max: Duration::from_millis(200),
+        isolation_grace: Duration::from_millis(200),
         ..QUICK
     };
     let set = start(&[&endpoint.url], settings).await;
     assert_eq!(is_healthy(&set), [true]);
-    let alone = std::time::Instant::now();
+    let isolated_at = std::time::Instant::now();
     peers.store(0, Ordering::Relaxed);
-    health_becomes(&set, &[false], "it is cut off").await;
-    assert!(alone.elapsed() >= settings.alone_max, "after a grace");
-    assert_says(problem(&set, 0), "no peers");
+    wait_for_health(&set, &[false], "it is cut off").await;
+    assert!(isolated_at.elapsed() >= settings.isolation_grace, "after a grace");
+    assert_contains(problem(&set, 0), "no peers");
     assert!(set.info().await.is_err());
     peers.store(1, Ordering::Relaxed);
-    health_becomes(&set, &[true], "it is back").await;
+    wait_for_health(&set, &[true], "it is back").await;
 }
 
 #[tokio::test]
-async fn a_daemon_may_stand_alone_on_a_network_of_its_own_or_where_it_was_told_to() {
+async fn peer_requirement_depends_on_network_and_p2p_setting() {
     let endpoint = daemon_with_peers(&Arc::default()).await;
     let without_p2p = FakeDaemon::start().await;
     let urls = [endpoint.url.as_str(), &without_p2p.endpoint.url];
@@ -224,16 +224,16 @@ async fn a_daemon_may_stand_alone_on_a_network_of_its_own_or_where_it_was_told_t
 
 #[tokio::test]
 async fn without_a_healthy_daemon_every_problem_is_listed() {
-    let refused = refused_url();
+    let refused = unreachable_url();
     let syncing = FakeDaemon::start().await;
     syncing.set(|state| state.peers_topoheight = Some(5000));
     let set = start(&[&refused, &syncing.endpoint.url], ONCE).await;
     let error = set.execution(Hash([1; 32])).await.expect_err("nobody to ask");
     let ChainError::NoHealthyDaemon { problems } = &error else { panic!("{error:?}") };
     assert_eq!(problems.len(), 2);
-    assert_says(&error, "cannot reach");
-    assert_says(&error, "refused");
-    assert_says(&error, "at topoheight 100, and its peers are at 5000");
+    assert_contains(&error, "cannot reach");
+    assert_contains(&error, "refused");
+    assert_contains(&error, "at topoheight 100, and its peers are at 5000");
     assert!(!error.is_ambiguous());
     for error in [
         set.is_pending(Hash([1; 32])).await.map(drop),
@@ -250,11 +250,11 @@ async fn without_a_healthy_daemon_every_problem_is_listed() {
 
 #[tokio::test]
 async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
-    let (first, second, set) = two(QUICK).await;
+    let (first, second, set) = start_two(QUICK).await;
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
-    let answer = set.submit_block(&template.header).await.expect("an answer");
-    assert_eq!(answer, SubmitBlockAnswer::Accepted);
+    let response = set.submit_block(&template.header).await.expect("an answer");
+    assert_eq!(response, SubmitBlockResponse::Accepted);
     eventually("both got it", || {
         first.endpoint.count("submit_block") == 1 && second.endpoint.count("submit_block") == 1
     })
@@ -263,23 +263,23 @@ async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
     second.set(|state| {
         state.submit = Reply::error(-32004, "ALREADY_IN_CHAIN", "Block is already in chain")
     });
-    let answer = set.submit_block(&template.header).await.expect("an answer");
-    assert_eq!(answer, SubmitBlockAnswer::AlreadyInChain);
+    let response = set.submit_block(&template.header).await.expect("an answer");
+    assert_eq!(response, SubmitBlockResponse::AlreadyInChain);
     second.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "neither"));
-    let answer = set.submit_block(&template.header).await.expect("an answer");
-    assert!(matches!(answer, SubmitBlockAnswer::Refused { .. }));
+    let response = set.submit_block(&template.header).await.expect("an answer");
+    assert!(matches!(response, SubmitBlockResponse::Rejected { .. }));
 }
 
 #[tokio::test]
-async fn the_others_get_a_block_although_the_first_hangs_or_nobody_waits() {
-    let (first, second, set) = two(ONCE).await;
+async fn block_reaches_all_daemons_despite_a_hang_or_cancellation() {
+    let (first, second, set) = start_two(ONCE).await;
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::Never);
-    let answer = soon("the second's answer", set.submit_block(&template.header)).await;
-    assert_eq!(answer.expect("an answer"), SubmitBlockAnswer::Accepted);
+    let response = with_timeout("the second's answer", set.submit_block(&template.header)).await;
+    assert_eq!(response.expect("an answer"), SubmitBlockResponse::Accepted);
 
-    let given_up = tokio::time::timeout(Duration::ZERO, set.submit_block(&template.header)).await;
-    assert!(given_up.is_err());
+    let cancelled = tokio::time::timeout(Duration::ZERO, set.submit_block(&template.header)).await;
+    assert!(cancelled.is_err());
     eventually("both got it again", || {
         first.endpoint.count("submit_block") == 2 && second.endpoint.count("submit_block") == 2
     })
@@ -287,8 +287,8 @@ async fn the_others_get_a_block_although_the_first_hangs_or_nobody_waits() {
 }
 
 #[tokio::test]
-async fn a_lost_answer_to_a_block_is_open() {
-    let (first, second, set) = two(ONCE).await;
+async fn lost_block_response_is_ambiguous() {
+    let (first, second, set) = start_two(ONCE).await;
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::Raw(200, Vec::new()));
     second.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
@@ -299,22 +299,22 @@ async fn a_lost_answer_to_a_block_is_open() {
 #[tokio::test]
 async fn a_block_goes_first_to_the_source_of_its_template() {
     hide_stalls();
-    let (first, second, set) = two(QUICK).await;
-    first.set(|state| state.trouble = Some(Reply::Raw(503, Vec::new())));
+    let (first, second, set) = start_two(QUICK).await;
+    first.set(|state| state.fault = Some(Reply::Raw(503, Vec::new())));
     let template = template(&set).await;
-    first.set(|state| state.trouble = None);
-    health_becomes(&set, &[true, true], "both are healthy").await;
+    first.set(|state| state.fault = None);
+    wait_for_health(&set, &[true, true], "both are healthy").await;
     second.set(|state| state.submit = Reply::Never);
     assert_eq!(set.sending_order(Some(1)), [1, 0]);
-    let answer = soon("the first's response", set.submit_block(&template.header)).await;
-    let answer = answer.expect("the first takes it");
-    assert_eq!(answer, SubmitBlockAnswer::Accepted);
+    let response = with_timeout("the first's response", set.submit_block(&template.header)).await;
+    let response = response.expect("the first takes it");
+    assert_eq!(response, SubmitBlockResponse::Accepted);
     assert_eq!(second.endpoint.count("submit_block"), 1);
     assert_eq!(set.sources.lock().front(), Some(&(template.work_hash, 1)));
 }
 
 #[tokio::test]
-async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
+async fn transaction_goes_to_all_and_healthy_daemons_take_precedence() {
     hide_stalls();
     let (first, second) = (FakeDaemon::start().await, FakeDaemon::start().await);
     let daemons = vec![
@@ -322,9 +322,9 @@ async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
         client(&second.endpoint.url, Duration::from_secs(1)),
     ];
     let set = DaemonSet::start_with(daemons, Network::Devnet, QUICK);
-    soon("the first checks", set.board.wait_until_checked()).await;
-    let answer = set.submit_transaction(&[7]).await.expect("an answer");
-    assert_eq!(answer, SubmitTransactionAnswer::Accepted);
+    with_timeout("the first checks", set.board.wait_until_checked()).await;
+    let response = set.submit_transaction(&[7]).await.expect("an answer");
+    assert_eq!(response, SubmitTransactionResponse::Accepted);
     for daemon in [&first, &second] {
         let endpoint = &daemon.endpoint;
         endpoint.called_more_than(0, "submit_transaction").await;
@@ -336,14 +336,14 @@ async fn a_transaction_goes_to_all_and_healthy_daemons_are_believed() {
     }
 
     second.set(|state| state.height = 50);
-    health_becomes(&set, &[true, false], "the second lags").await;
+    wait_for_health(&set, &[true, false], "the second lags").await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TX_FEE", "too low"));
-    let answer = set.submit_transaction(&[7]).await.expect("an answer");
-    assert!(matches!(answer, SubmitTransactionAnswer::Refused { .. }), "{answer:?}");
+    let response = set.submit_transaction(&[7]).await.expect("an answer");
+    assert!(matches!(response, SubmitTransactionResponse::Rejected { .. }), "{response:?}");
 
     second.set(|state| state.submit = Reply::Never);
-    let answer = set.submit_transaction(&[7]).await.expect("not hidden by the one that hangs");
-    assert!(matches!(answer, SubmitTransactionAnswer::Refused { .. }), "{answer:?}");
+    let response = set.submit_transaction(&[7]).await.expect("not hidden by the one that hangs");
+    assert!(matches!(response, SubmitTransactionResponse::Rejected { .. }), "{response:?}");
 }
 
 #[tokio::test]

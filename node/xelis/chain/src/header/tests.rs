@@ -43,7 +43,7 @@ fn vectors_give_their_work_and_block_hashes() -> anyhow::Result<()> {
 }
 
 #[test]
-fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Result<()> {
+fn miner_work_matches_the_daemons_for_recorded_templates() -> anyhow::Result<()> {
     let mut compared = 0;
     for exchange in exchanges_in(include_str!("../../testdata/daemon-rpc.jsonl")) {
         let (Some(template), Some(work)) = (
@@ -61,7 +61,7 @@ fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Res
 }
 
 #[test]
-fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::Result<()> {
+fn block_hashes_match_the_daemons_for_submitted_blocks() -> anyhow::Result<()> {
     let mut submitted = Vec::new();
     let mut seen = 0;
     for exchange in exchanges_in(include_str!("../../testdata/dag.jsonl")) {
@@ -78,7 +78,7 @@ fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::
 }
 
 #[test]
-fn broken_headers_are_refused_by_name() {
+fn malformed_headers_yield_specific_errors() {
     let header = example();
     let bytes = header.encode();
     let decode = |bytes: &[u8]| BlockHeader::decode(bytes).expect_err("refused");
@@ -96,7 +96,7 @@ fn broken_headers_are_refused_by_name() {
 }
 
 #[test]
-fn work_changes_only_what_a_miner_may_change() {
+fn with_work_changes_only_miner_controlled_fields() {
     let header = example();
     let work = MinerWork {
         work_hash: header.work_hash().0,
@@ -156,14 +156,14 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_are_refused_or_encode_back(bytes in vec(any::<u8>(), 0..400)) {
+    fn random_bytes_are_rejected_or_round_trip(bytes in vec(any::<u8>(), 0..400)) {
         if let Ok(header) = BlockHeader::decode(&bytes) {
             prop_assert_eq!(header.encode(), bytes);
         }
     }
 
     #[test]
-    fn damaged_headers_are_refused_or_encode_back(
+    fn corrupted_headers_are_rejected_or_round_trip(
         header in any_header(), index in any::<prop::sample::Index>(), byte in any::<u8>(), cut in 0_usize..40,
     ) {
         let mut bytes = header.encode();

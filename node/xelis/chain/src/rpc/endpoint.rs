@@ -25,12 +25,12 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     /// Parses a URL. Also accepts `ws://` and `wss://`, the form in which daemon addresses are
     /// often published.
-    pub(crate) fn parse(given: &str) -> Result<Self, ChainError> {
+    pub(crate) fn parse(input: &str) -> Result<Self, ChainError> {
         let invalid = |problem: &str| ChainError::InvalidUrl {
-            url: without_credentials(given),
+            url: without_credentials(input),
             problem: problem.to_owned(),
         };
-        let mut url = Url::parse(given)
+        let mut url = Url::parse(input)
             .map_err(|error| invalid(&format!("{error}; expected http://host:port")))?;
         let scheme = match url.scheme() {
             "http" | "ws" => "http",
@@ -43,7 +43,8 @@ impl Endpoint {
         let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (user, password) = (decoded(url.username()), url.password().map(decoded));
         let has_credentials = !user.is_empty() || password.is_some();
-        let authorization = has_credentials.then(|| basic(&user, &password.unwrap_or_default()));
+        let authorization =
+            has_credentials.then(|| basic_auth(&user, &password.unwrap_or_default()));
         url.set_scheme(scheme)
             .and_then(|()| url.set_username(""))
             .and_then(|()| url.set_password(None))
@@ -86,7 +87,7 @@ impl Endpoint {
 }
 
 /// Returns the header value for HTTP Basic authentication.
-pub(crate) fn basic(user: &str, password: &str) -> HeaderValue {
+pub(crate) fn basic_auth(user: &str, password: &str) -> HeaderValue {
     let encoded = BASE64_STANDARD.encode(format!("{user}:{password}"));
     let mut value = HeaderValue::try_from(format!("Basic {encoded}")).expect("base64 is ASCII");
     value.set_sensitive(true);
@@ -119,7 +120,7 @@ mod tests {
 
     #[test]
     fn urls_get_the_rpc_path() -> anyhow::Result<()> {
-        for (given, full, authority_text) in [
+        for (input, full, authority_text) in [
             ("http://127.0.0.1:8080", "http://127.0.0.1:8080/json_rpc", "127.0.0.1:8080"),
             ("http://node.example/", "http://node.example/json_rpc", "node.example:80"),
             ("http://[::1]:1/json_rpc", "http://[::1]:1/json_rpc", "[::1]:1"),
@@ -127,7 +128,7 @@ mod tests {
             ("ws://node:2/json_rpc", "http://node:2/json_rpc", "node:2"),
             ("wss://node", "https://node/json_rpc", "node:443"),
         ] {
-            let endpoint = Endpoint::parse(given)?;
+            let endpoint = Endpoint::parse(input)?;
             assert_eq!(endpoint.url.as_str(), full);
             assert_eq!(authority(&endpoint.url), authority_text);
             assert_eq!(endpoint.websocket_url(), full.replacen("http", "ws", 1));
@@ -146,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn unusable_urls_are_refused_without_repeating_passwords() {
+    fn invalid_urls_are_rejected_without_leaking_passwords() {
         for url in [
             "",
             "127.0.0.1:8080",

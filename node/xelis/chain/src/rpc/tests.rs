@@ -4,7 +4,7 @@ use tokio::{
 };
 
 use super::*;
-use crate::testing::{Exchange, FakeEndpoint, Reply, recorded, refused_url, soon};
+use crate::testing::{Exchange, FakeEndpoint, Reply, recorded, unreachable_url, with_timeout};
 
 const LONG: Duration = Duration::from_secs(10);
 
@@ -15,7 +15,7 @@ fn client(url: &str, timeout: Duration) -> RpcClient {
 async fn error_of(url: &str, timeout: Duration) -> ChainError {
     let client = client(url, timeout);
     let call = client.call::<Value>("get_info", Value::Null);
-    soon("a failing call", call).await.expect_err("the call fails")
+    with_timeout("a failing call", call).await.expect_err("the call fails")
 }
 
 async fn error_for(reply: Reply) -> ChainError {
@@ -44,8 +44,8 @@ async fn methods_without_parameters_are_called_without_params() -> anyhow::Resul
 }
 
 #[tokio::test]
-async fn a_refused_connection_is_clear() {
-    let url = refused_url();
+async fn refused_connection_is_not_ambiguous() {
+    let url = unreachable_url();
     let error = error_of(&url, LONG).await;
     assert!(matches!(error, ChainError::Unreachable { .. }), "{error:?}");
     assert!(!error.is_ambiguous());
@@ -68,21 +68,21 @@ async fn a_time_out_after_the_request_was_read_is_ambiguous() {
 }
 
 #[tokio::test]
-async fn a_connection_that_breaks_or_babbles_is_ambiguous() -> anyhow::Result<()> {
-    let answers: [&[u8]; 4] = [
+async fn broken_connection_or_invalid_http_is_ambiguous() -> anyhow::Result<()> {
+    let responses: [&[u8]; 4] = [
         b"",
         b"\x00\xff not HTTP\r\n\r\n",
         b"HTTP/1.1 200 OK\r\ncontent-length: 500\r\n\r\n{\"jsonrpc\"",
         b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n",
     ];
-    for answer in answers {
+    for response in responses {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("http://{}", listener.local_addr()?);
         let server = tokio::spawn(async move {
             let (mut socket, _) = listener.accept().await?;
             let mut request = [0; 4096];
             let _ = socket.read(&mut request).await?;
-            socket.write_all(answer).await
+            socket.write_all(response).await
         });
         let error = error_of(&url, LONG).await;
         assert!(matches!(error, ChainError::ConnectionLost { .. }), "{error:?}");
@@ -93,20 +93,20 @@ async fn a_connection_that_breaks_or_babbles_is_ambiguous() -> anyhow::Result<()
 }
 
 #[tokio::test]
-async fn an_oversize_answer_is_cut_off() {
+async fn oversized_response_is_an_error() {
     let mut body = br#"{"jsonrpc":"2.0","id":1,"result":""#.to_vec();
-    body.resize(ANSWER_SIZE_MAX + 1, b'a');
+    body.resize(RESPONSE_SIZE_MAX + 1, b'a');
     let error = error_for(Reply::Raw(200, body)).await;
-    assert!(matches!(error, ChainError::AnswerTooLarge { .. }), "{error:?}");
+    assert!(matches!(error, ChainError::ResponseTooLarge { .. }), "{error:?}");
     assert!(error.is_ambiguous());
 }
 
 #[tokio::test]
-async fn garbage_is_named_and_shortened() {
+async fn invalid_response_is_reported_as_a_sanitized_excerpt() {
     let long = format!("<html>\u{7}{}", "x".repeat(10_000));
     for body in ["", "null", "[]", "{}", "true", r#"{"id":1,"jsonrpc":"2.0"}"#, &long] {
         let error = error_for(Reply::Raw(200, body.as_bytes().to_vec())).await;
-        assert!(matches!(error, ChainError::UnexpectedAnswer { .. }), "{error:?}");
+        assert!(matches!(error, ChainError::UnexpectedResponse { .. }), "{error:?}");
         assert!(error.is_ambiguous());
         let text = error.to_string();
         assert!(text.chars().count() < 600 && !text.contains('\u{7}'), "{text}");
@@ -115,7 +115,7 @@ async fn garbage_is_named_and_shortened() {
 }
 
 #[tokio::test]
-async fn the_answer_to_another_request_is_not_taken() {
+async fn response_with_wrong_id_is_rejected() {
     let body = br#"{"jsonrpc":"2.0","id":77,"result":5}"#.to_vec();
     let error = error_for(Reply::Raw(200, body)).await;
     assert!(error.to_string().contains("request 77"), "{error}");
@@ -123,9 +123,9 @@ async fn the_answer_to_another_request_is_not_taken() {
 
 #[tokio::test]
 async fn other_http_statuses_are_errors() {
-    let refused = error_for(Reply::Raw(401, Vec::new())).await;
-    assert!(matches!(refused, ChainError::HttpStatus { status: 401, .. }), "{refused:?}");
-    assert!(!refused.is_ambiguous());
+    let unauthorized = error_for(Reply::Raw(401, Vec::new())).await;
+    assert!(matches!(unauthorized, ChainError::HttpStatus { status: 401, .. }), "{unauthorized:?}");
+    assert!(!unauthorized.is_ambiguous());
     assert!(error_for(Reply::Raw(502, b"bad gateway".to_vec())).await.is_ambiguous());
     let redirect = error_for(Reply::Raw(307, Vec::new())).await;
     assert!(matches!(redirect, ChainError::HttpStatus { status: 307, .. }), "{redirect:?}");
@@ -151,7 +151,7 @@ async fn recorded_error_objects_keep_code_kind_and_text() {
 }
 
 #[tokio::test]
-async fn an_error_without_kind_is_unspecified_and_an_internal_one_is_open() {
+async fn missing_kind_is_unspecified_and_internal_error_is_ambiguous() {
     let reply = json!({"jsonrpc": "2.0", "error": {"code": -32603, "message": "broken pipe"}});
     let error = error_for(Reply::Rpc(reply)).await;
     assert!(matches!(&error, ChainError::Rpc { kind, .. } if kind == UNSPECIFIED), "{error:?}");

@@ -11,14 +11,14 @@ use tokio_tungstenite::{accept_async, tungstenite::Message};
 use super::*;
 use crate::{
     BoxFuture,
-    daemon::{ChainBlock, ChainInfo, ChainReader, Daemon, SubmitBlockAnswer, SyncStatus},
+    daemon::{ChainBlock, ChainInfo, ChainReader, Daemon, SubmitBlockResponse, SyncStatus},
     daemon_client::DaemonClient,
     daemon_set::{DaemonSet, HealthSettings},
     error::ChainError,
     hash::Hash,
     header::BlockHeader,
     network::Network,
-    testing::{FakeDaemon, Reply, eventually, pool, soon},
+    testing::{FakeDaemon, Reply, eventually, pool, with_timeout},
 };
 
 type Receiver = watch::Receiver<Option<Arc<Template>>>;
@@ -42,9 +42,9 @@ fn newest_height(receiver: &Receiver) -> Option<u64> {
     receiver.borrow().as_ref().map(|template| template.height)
 }
 
-async fn height_reached(receiver: &mut Receiver, height: u64) -> Arc<Template> {
+async fn wait_for_height(receiver: &mut Receiver, height: u64) -> Arc<Template> {
     let reached = receiver.wait_for(|newest| newest.as_ref().is_some_and(|it| it.height == height));
-    let newest = soon("the template", reached).await.expect("the feed lives").clone();
+    let newest = with_timeout("the template", reached).await.expect("the feed lives").clone();
     newest.expect("waited for")
 }
 
@@ -81,8 +81,8 @@ impl FakeEvents {
                             message = socket.next() => match message {
                                 Some(Ok(Message::Text(text))) => {
                                     let request: Value = serde_json::from_str(&text).expect("JSON");
-                                    let answer = json!({"jsonrpc": "2.0", "id": request["id"], "result": true});
-                                    socket.send(Message::text(answer.to_string())).await.expect("sent");
+                                    let response = json!({"jsonrpc": "2.0", "id": request["id"], "result": true});
+                                    socket.send(Message::text(response.to_string())).await.expect("sent");
                                     let _ = subscribed.send(request["params"]["notify"].to_string());
                                 }
                                 Some(Ok(_)) => {}
@@ -98,16 +98,16 @@ impl FakeEvents {
     }
 
     /// Starts a feed, and waits until it has subscribed to this server and has its first template.
-    async fn followed_by(&mut self, daemons: Arc<dyn MiningDaemon>) -> Receiver {
+    async fn start_feed(&mut self, daemons: Arc<dyn MiningDaemon>) -> Receiver {
         let mut receiver = TemplateFeed::start(daemons, vec![self.url.clone()], pool(), NEVER);
         self.subscribed().await;
-        height_reached(&mut receiver, 101).await;
+        wait_for_height(&mut receiver, 101).await;
         receiver
     }
 
     async fn subscribed(&mut self) {
         for expected in ["\"new_block_template\"", "\"new_block\""] {
-            let name = soon("the subscription", self.subscriptions.recv()).await;
+            let name = with_timeout("the subscription", self.subscriptions.recv()).await;
             assert_eq!(name.as_deref(), Some(expected));
         }
     }
@@ -123,42 +123,42 @@ async fn polling_alone_follows_the_top() {
     let fake = FakeDaemon::start().await;
     let mut receiver = TemplateFeed::start(daemons(&fake).await, Vec::new(), pool(), OFTEN);
     assert!(receiver.borrow().is_none());
-    let first = height_reached(&mut receiver, 101).await;
+    let first = wait_for_height(&mut receiver, 101).await;
     assert_eq!(first.header.miner_key, *pool().public_key());
     fake.set(|state| state.height = 101);
-    height_reached(&mut receiver, 102).await;
+    wait_for_height(&mut receiver, 102).await;
 }
 
 #[tokio::test]
 async fn every_poll_gives_a_fresh_template_of_the_same_work() {
     let fake = FakeDaemon::start().await;
     let mut receiver = TemplateFeed::start(daemons(&fake).await, Vec::new(), pool(), OFTEN);
-    let first = height_reached(&mut receiver, 101).await;
+    let first = wait_for_height(&mut receiver, 101).await;
     receiver.mark_unchanged();
-    soon("the next poll", receiver.changed()).await.expect("the feed lives");
+    with_timeout("the next poll", receiver.changed()).await.expect("the feed lives");
     let second = receiver.borrow().clone().expect("a template");
     assert_eq!(second.work_hash, first.work_hash);
     assert!(!Arc::ptr_eq(&second, &first));
 }
 
 #[tokio::test]
-async fn events_bring_the_next_template_and_repeated_ones_bring_nothing() {
+async fn events_trigger_a_template_refresh() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    let mut receiver = events.followed_by(daemons(&fake).await).await;
+    let mut receiver = events.start_feed(daemons(&fake).await).await;
 
     for (height, event) in [(101, "new_block"), (102, "new_block_template")] {
         fake.set(|state| state.height = height);
         events.announce(event);
-        height_reached(&mut receiver, height + 1).await;
+        wait_for_height(&mut receiver, height + 1).await;
     }
     receiver.mark_unchanged();
-    let asked = fake.endpoint.count(TEMPLATE);
+    let request_count = fake.endpoint.count(TEMPLATE);
     events.announce("new_block");
-    fake.endpoint.called_more_than(asked, TEMPLATE).await;
+    fake.endpoint.called_more_than(request_count, TEMPLATE).await;
     fake.set(|state| state.height = 103);
     events.announce("new_block");
-    height_reached(&mut receiver, 104).await;
+    wait_for_height(&mut receiver, 104).await;
 }
 
 #[tokio::test]
@@ -168,52 +168,53 @@ async fn a_lost_event_connection_is_replaced_by_polling_and_restored() {
     let urls = vec!["https://not.supported".to_owned(), events.url.clone()];
     let mut receiver = TemplateFeed::start(daemons(&fake).await, urls, pool(), NEVER);
     events.subscribed().await;
-    height_reached(&mut receiver, 101).await;
+    wait_for_height(&mut receiver, 101).await;
     events.events.send(None).expect("somebody listens");
     fake.set(|state| state.height = 101);
-    height_reached(&mut receiver, 102).await;
+    wait_for_height(&mut receiver, 102).await;
     events.subscribed().await;
     fake.set(|state| state.height = 102);
     events.announce("new_block");
-    height_reached(&mut receiver, 103).await;
+    wait_for_height(&mut receiver, 103).await;
 }
 
 #[tokio::test]
 async fn the_last_template_stays_while_the_daemon_is_down() {
     let fake = FakeDaemon::start().await;
     let mut receiver = TemplateFeed::start(daemons(&fake).await, Vec::new(), pool(), OFTEN);
-    height_reached(&mut receiver, 101).await;
-    fake.set(|state| state.trouble = Some(Reply::Raw(503, Vec::new())));
-    let asked = fake.endpoint.requests().len();
-    eventually("it went on asking", || fake.endpoint.requests().len() > asked + 2).await;
+    wait_for_height(&mut receiver, 101).await;
+    fake.set(|state| state.fault = Some(Reply::Raw(503, Vec::new())));
+    let request_count = fake.endpoint.requests().len();
+    eventually("it went on asking", || fake.endpoint.requests().len() > request_count + 2).await;
     assert_eq!(newest_height(&receiver), Some(101));
     fake.set(|state| {
-        state.trouble = None;
+        state.fault = None;
         state.height = 105;
     });
-    height_reached(&mut receiver, 106).await;
+    wait_for_height(&mut receiver, 106).await;
 }
 
 #[tokio::test]
-async fn everything_ends_with_the_last_receiver() {
+async fn feed_stops_when_the_last_receiver_is_dropped() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
     let urls = vec![events.url.clone()];
     let set = daemons(&fake).await;
     let mut receiver = TemplateFeed::start(set.clone(), urls, pool(), NEVER);
-    height_reached(&mut receiver, 101).await;
-    assert_eq!(soon("a connection", events.connections.recv()).await, Some("open"));
+    wait_for_height(&mut receiver, 101).await;
+    assert_eq!(with_timeout("a connection", events.connections.recv()).await, Some("open"));
     drop(receiver);
-    assert_eq!(soon("the end", events.connections.recv()).await, Some("closed"));
+    assert_eq!(with_timeout("the end", events.connections.recv()).await, Some("closed"));
     eventually("the feed let the daemons go", || Arc::strong_count(&set) == 1).await;
 }
 
 #[tokio::test]
-async fn a_lower_template_is_believed_only_when_it_stays() {
+async fn lower_template_is_accepted_only_when_repeated() {
     let fake = FakeDaemon::start().await;
     let set = daemons(&fake).await;
     let (newest, receiver) = watch::channel(None);
-    let mut feed = Feed { daemons: set.clone(), pool: pool(), newest, lower: 0, is_failing: false };
+    let mut feed =
+        Feed { daemons: set.clone(), pool: pool(), newest, lower_streak: 0, is_failing: false };
     let at = async |height: u64| {
         fake.set(|state| state.height = height);
         set.template(&pool()).await.expect("a template")
@@ -230,27 +231,27 @@ async fn a_lower_template_is_believed_only_when_it_stays() {
 }
 
 #[tokio::test]
-async fn a_template_that_failed_after_an_event_is_asked_for_again() {
+async fn failed_template_request_is_retried() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
     // Check only once, so that the set stays healthy and forwards the request.
     let set = daemons_checked_every(NEVER, &fake).await;
-    let mut receiver = events.followed_by(set).await;
-    fake.set(|state| state.trouble = Some(Reply::error(-32603, "INTERNAL", "busy")));
-    let asked = fake.endpoint.count(TEMPLATE);
+    let mut receiver = events.start_feed(set).await;
+    fake.set(|state| state.fault = Some(Reply::error(-32603, "INTERNAL", "busy")));
+    let request_count = fake.endpoint.count(TEMPLATE);
     events.announce("new_block");
-    fake.endpoint.called_more_than(asked, TEMPLATE).await;
+    fake.endpoint.called_more_than(request_count, TEMPLATE).await;
     fake.set(|state| {
-        state.trouble = None;
+        state.fault = None;
         state.height = 101;
     });
-    height_reached(&mut receiver, 102).await;
+    wait_for_height(&mut receiver, 102).await;
 }
 
 /// A template source whose events this node does not subscribe to.
-struct Elsewhere(Arc<DaemonSet>);
+struct RemoteDaemons(Arc<DaemonSet>);
 
-impl ChainReader for Elsewhere {
+impl ChainReader for RemoteDaemons {
     fn name(&self) -> String {
         "elsewhere".to_owned()
     }
@@ -268,7 +269,7 @@ impl ChainReader for Elsewhere {
     }
 }
 
-impl MiningDaemon for Elsewhere {
+impl MiningDaemon for RemoteDaemons {
     fn reads_locally(&self) -> bool {
         false
     }
@@ -280,20 +281,20 @@ impl MiningDaemon for Elsewhere {
     fn submit_block<'a>(
         &'a self,
         _: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         unimplemented!("the feed asks for templates only")
     }
 }
 
 #[tokio::test]
-async fn templates_from_elsewhere_are_followed_although_a_local_daemon_sends_events() {
+async fn remote_templates_are_polled_despite_a_local_event_connection() {
     let fake = FakeDaemon::start().await;
     let mut events = FakeEvents::start().await;
-    let elsewhere = Arc::new(Elsewhere(daemons(&fake).await));
-    let mut receiver = events.followed_by(elsewhere).await;
+    let remote = Arc::new(RemoteDaemons(daemons(&fake).await));
+    let mut receiver = events.start_feed(remote).await;
     // The new connection itself is a hint, but only once.
     for height in [101, 102] {
         fake.set(|state| state.height = height);
-        height_reached(&mut receiver, height + 1).await;
+        wait_for_height(&mut receiver, height + 1).await;
     }
 }

@@ -13,12 +13,12 @@ use super::{NATIVE_ASSET, WalletClient};
 use crate::{
     error::ChainError,
     hash::Hash,
-    wallet::{SpentTo, WalletSpend},
+    wallet::{SpentTransfer, WalletSpend},
 };
 
 /// Number of entries per request. An entry with 255 payees is about 60 KB, or more if its transfers
 /// carry data.
-const PAGE: usize = 20;
+const PAGE_SIZE: usize = 20;
 
 impl WalletClient {
     /// Reads pages until there are no new entries, or a nonce below `from_nonce` is reached.
@@ -30,21 +30,21 @@ impl WalletClient {
         from_nonce: u64,
     ) -> Result<Vec<WalletSpend>, ChainError> {
         let (mut spends, mut known) = (Vec::new(), BTreeSet::new());
-        let (mut limit, mut is_growing, mut last_topoheight) = (PAGE, false, None);
+        let (mut limit, mut is_growing, mut last_topoheight) = (PAGE_SIZE, false, None);
         loop {
             let page = match self.read_page(limit, last_topoheight).await {
-                Err(ChainError::AnswerTooLarge { .. }) if limit > 1 && !is_growing => {
+                Err(ChainError::ResponseTooLarge { .. }) if limit > 1 && !is_growing => {
                     limit /= 2;
                     continue;
                 }
                 page => page?,
             };
-            let told = page.len();
+            let received = page.len();
             let lowest = page.iter().map(|entry| entry.topoheight).min();
             let new = page.into_iter().filter(|entry| known.insert(entry.hash));
             let new: Vec<HistoryEntry> = new.collect();
             is_growing = new.is_empty();
-            if is_growing && told < limit {
+            if is_growing && received < limit {
                 return Ok(spends);
             }
             if is_growing {
@@ -123,7 +123,7 @@ impl HistoryEntry {
     fn read(entry: RawEntry) -> Result<Self, String> {
         let RawEntry { hash, topoheight, mut rest } = entry;
         let spend = match rest.remove("outgoing") {
-            Some(outgoing) => Some(transfers_of(hash, topoheight, &outgoing)?),
+            Some(outgoing) => Some(parse_outgoing(hash, topoheight, &outgoing)?),
             // Only entries with a nonce were sent by the wallet. Incoming entries may be returned
             // despite the filter.
             None => rest.into_iter().find_map(|(name, content)| {
@@ -141,18 +141,18 @@ impl HistoryEntry {
     }
 }
 
-fn transfers_of(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
+fn parse_outgoing(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
     let Outgoing { transfers, fee, nonce } =
         Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
-    let of_coin = transfers.into_iter();
-    let of_coin = of_coin.filter(|transfer| transfer.asset == NATIVE_ASSET);
+    let native = transfers.into_iter();
+    let native = native.filter(|transfer| transfer.asset == NATIVE_ASSET);
     Ok(WalletSpend {
         hash,
         nonce,
         fee_atomic: fee,
         topoheight,
-        transfers: of_coin
-            .map(|transfer| SpentTo {
+        transfers: native
+            .map(|transfer| SpentTransfer {
                 address: transfer.destination,
                 // Data that could not be decrypted is null, and must not be mistaken for a plain
                 // transfer.
@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn data_that_cannot_be_decrypted_does_not_pass_for_a_plain_transfer() {
+    fn undecryptable_data_is_not_treated_as_a_plain_transfer() {
         let shown = [
             json!(null),
             json!({"data": 7, "flag": "private"}),
@@ -181,7 +181,7 @@ mod tests {
             json!({"destination": "a", "asset": NATIVE_ASSET, "amount": 1, "extra_data": extra_data})
         });
         let outgoing = json!({"transfers": transfers, "fee": 1, "nonce": 0});
-        let spend = transfers_of(Hash([0; 32]), 1, &outgoing).unwrap();
+        let spend = parse_outgoing(Hash([0; 32]), 1, &outgoing).unwrap();
         let data = Vec::from_iter(spend.transfers.into_iter().map(|it| it.data));
         assert_eq!(data, [None, Some(json!(7)), Some(Value::Null)]);
     }

@@ -1,5 +1,7 @@
 use super::*;
-use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, assert_says, exchange, recorded_calls};
+use crate::testing::{
+    Exchange, FakeEndpoint, POOL, Reply, assert_contains, exchange, recorded_calls,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_PAYOUT: &str = "payout 1: build, no broadcast";
@@ -19,7 +21,7 @@ fn any(method: &str) -> Exchange {
 }
 
 /// Returns the exchanges that precede a build, followed by `build`.
-fn before(build: Exchange) -> Vec<Exchange> {
+fn build_script(build: Exchange) -> Vec<Exchange> {
     vec![any("get_network"), any("get_address"), any("clear_tx_cache"), build]
 }
 
@@ -41,7 +43,7 @@ fn fee(recorded: &Exchange) -> u64 {
 }
 
 #[tokio::test]
-async fn recorded_facts_are_read_with_authentication() -> anyhow::Result<()> {
+async fn recorded_wallet_state_is_read_with_authentication() -> anyhow::Result<()> {
     let script = vec![
         any("get_network"),
         any("get_address"),
@@ -64,8 +66,7 @@ async fn recorded_facts_are_read_with_authentication() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn an_older_wallet_that_writes_its_network_with_a_capital_is_understood() -> anyhow::Result<()>
-{
+async fn capitalized_network_name_of_older_wallet_is_accepted() -> anyhow::Result<()> {
     let mut network = any("get_network");
     network.response["result"] = json!("Devnet");
     let (_endpoint, client) = replay(vec![network, any("get_address")]).await;
@@ -74,23 +75,23 @@ async fn an_older_wallet_that_writes_its_network_with_a_capital_is_understood() 
 }
 
 #[tokio::test]
-async fn the_recorded_history_says_which_nonce_paid_whom() -> anyhow::Result<()> {
-    let end = Exchange::made_up("list_transactions", json!({"jsonrpc": "2.0", "result": []}));
+async fn recorded_history_yields_nonce_fee_and_amount() -> anyhow::Result<()> {
+    let end = Exchange::synthetic("list_transactions", json!({"jsonrpc": "2.0", "result": []}));
     let (_endpoint, client) = replay(vec![any("list_transactions"), end]).await;
     let spends = client.spends(0).await?;
-    let facts = |spend: &WalletSpend| {
+    let summary = |spend: &WalletSpend| {
         let amount = spend.transfers[0].amount_atomic;
         (spend.nonce, spend.fee_atomic, amount)
     };
-    assert_eq!(facts(&spends[0]), (1, 125_000, 1_000_000));
-    assert_eq!(facts(&spends[1]), (0, 230_000, 100_000_000));
+    assert_eq!(summary(&spends[0]), (1, 125_000, 1_000_000));
+    assert_eq!(summary(&spends[1]), (0, 230_000, 100_000_000));
     assert_eq!(spends[0].topoheight, 46);
     Ok(())
 }
 
 /// How a fake wallet pages through its history.
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum Habit {
+enum WalletBehavior {
     /// Applies `skip` before filtering by kind, like the official wallet.
     Official,
     /// Returns at most seven entries, regardless of the requested limit.
@@ -98,7 +99,7 @@ enum Habit {
     /// Ignores topoheight filters and returns its newest entries.
     Old,
     /// Ignores the filters by kind.
-    Sloppy,
+    Unfiltered,
 }
 
 /// Entry kinds and the request parameters that select them.
@@ -132,21 +133,22 @@ fn entries(spends: u64, coinbases: u64) -> Vec<Value> {
     entries
 }
 
-fn list(entries: &[Value], params: &Value, habit: Habit) -> Value {
+fn list(entries: &[Value], params: &Value, behavior: WalletBehavior) -> Value {
     let number = |name: &str| params[name].as_u64();
-    let last = number("max_topoheight").filter(|_| habit != Habit::Old);
-    let is_asked_for = |entry: &&Value| {
+    let last = number("max_topoheight").filter(|_| behavior != WalletBehavior::Old);
+    let is_requested = |entry: &&Value| {
         let kind = KINDS.iter().find(|(kind, _)| !entry[kind].is_null());
         let accept = kind.map(|(_, accept)| &params[accept]);
-        habit == Habit::Sloppy || accept.is_none_or(|accept| *accept != json!(false))
+        behavior == WalletBehavior::Unfiltered
+            || accept.is_none_or(|accept| *accept != json!(false))
     };
-    let bound = if habit == Habit::Bounded { 7 } else { u64::MAX };
+    let bound = if behavior == WalletBehavior::Bounded { 7 } else { u64::MAX };
     let limit = number("limit").unwrap_or(u64::MAX).min(bound);
     entries
         .iter()
         .filter(|entry| last.is_none_or(|last| entry["topoheight"].as_u64() <= Some(last)))
         .skip(number("skip").unwrap_or(0) as usize)
-        .filter(is_asked_for)
+        .filter(is_requested)
         .take(limit as usize)
         .cloned()
         .collect()
@@ -154,13 +156,14 @@ fn list(entries: &[Value], params: &Value, habit: Habit) -> Value {
 
 /// Returns the nonces read from a generated history, and the number of requests sent.
 async fn read_nonces(
-    habit: Habit,
+    behavior: WalletBehavior,
     (spends, coinbases): (u64, u64),
     from_nonce: u64,
 ) -> anyhow::Result<(Vec<u64>, usize)> {
     let entries = entries(spends, coinbases);
-    let answer = move |request: &Value| Reply::result(list(&entries, &request["params"], habit));
-    let endpoint = FakeEndpoint::start(answer).await;
+    let respond =
+        move |request: &Value| Reply::result(list(&entries, &request["params"], behavior));
+    let endpoint = FakeEndpoint::start(respond).await;
     let client = client(&endpoint);
     let spends = client.spends(from_nonce).await?;
     let nonces = spends.iter().map(|spend| spend.nonce).collect();
@@ -168,21 +171,25 @@ async fn read_nonces(
 }
 
 #[tokio::test]
-async fn every_spend_of_a_mining_wallet_is_read_whatever_the_wallet_makes_of_a_page()
--> anyhow::Result<()> {
-    for habit in [Habit::Official, Habit::Bounded, Habit::Old, Habit::Sloppy] {
+async fn all_spends_are_read_under_every_pagination_behavior() -> anyhow::Result<()> {
+    for behavior in [
+        WalletBehavior::Official,
+        WalletBehavior::Bounded,
+        WalletBehavior::Old,
+        WalletBehavior::Unfiltered,
+    ] {
         for (spends, coinbases) in [(0, 0), (1, 0), (20, 0), (250, 0), (120, 20)] {
-            let wanted: Vec<u64> = (0..spends).rev().collect();
-            let (nonces, _) = read_nonces(habit, (spends, coinbases), 0).await?;
-            assert_eq!(nonces, wanted, "{habit:?}, {coinbases} coinbases between");
+            let expected: Vec<u64> = (0..spends).rev().collect();
+            let (nonces, _) = read_nonces(behavior, (spends, coinbases), 0).await?;
+            assert_eq!(nonces, expected, "{behavior:?}, {coinbases} coinbases between");
         }
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_long_history_is_read_only_back_to_the_nonce_that_is_asked_for() -> anyhow::Result<()> {
-    let (nonces, requests) = read_nonces(Habit::Official, (250, 3), 240).await?;
+async fn history_is_read_only_back_to_requested_nonce() -> anyhow::Result<()> {
+    let (nonces, requests) = read_nonces(WalletBehavior::Official, (250, 3), 240).await?;
     assert_eq!(nonces[..10], [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]);
     // Incoming blobs fill half of each page.
     assert_eq!(requests, 2);
@@ -190,14 +197,14 @@ async fn a_long_history_is_read_only_back_to_the_nonce_that_is_asked_for() -> an
 }
 
 #[tokio::test]
-async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> {
+async fn oversized_page_is_requested_in_parts() -> anyhow::Result<()> {
     let entries = entries(30, 0);
     let endpoint = FakeEndpoint::start(move |request| {
         let params = &request["params"];
         match params["limit"].as_u64() {
             // Transfers may carry extra data of any length.
             Some(6..) => Reply::Raw(200, vec![b' '; 5 * 1024 * 1024]),
-            _ => Reply::result(list(&entries, params, Habit::Official)),
+            _ => Reply::result(list(&entries, params, WalletBehavior::Official)),
         }
     })
     .await;
@@ -207,11 +214,12 @@ async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
-async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyhow::Result<()> {
+async fn non_transfer_spend_is_reported_with_its_kind() -> anyhow::Result<()> {
     let entries = entries(5, 0);
-    let answer =
-        move |request: &Value| Reply::result(list(&entries, &request["params"], Habit::Official));
-    let endpoint = FakeEndpoint::start(answer).await;
+    let respond = move |request: &Value| {
+        Reply::result(list(&entries, &request["params"], WalletBehavior::Official))
+    };
+    let endpoint = FakeEndpoint::start(respond).await;
     let client = client(&endpoint);
     let uses: Vec<Option<String>> =
         client.spends(3).await?.into_iter().map(|s| s.other_use).collect();
@@ -235,16 +243,16 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         if !recorded.response["result"]["tx_as_hex"].is_string() {
             continue;
         }
-        let asked = transfers(&recorded);
-        let (endpoint, client) = replay(before(recorded.clone())).await;
-        let transaction = client.build(&asked, nonce(&recorded), fee(&recorded)).await?;
+        let requested = transfers(&recorded);
+        let (endpoint, client) = replay(build_script(recorded.clone())).await;
+        let transaction = client.build(&requested, nonce(&recorded), fee(&recorded)).await?;
         let result = &recorded.response["result"];
         assert_eq!(transaction.hash.to_string(), result["hash"]);
         assert_eq!(transaction.bytes.len(), result["size"]);
         assert_eq!(transaction.source, POOL);
         assert_eq!(transaction.fee_atomic, result["fee"]);
         assert_eq!(transaction.reference_topoheight, result["reference"]["topoheight"]);
-        let expected: Vec<(String, u64)> = asked
+        let expected: Vec<(String, u64)> = requested
             .iter()
             .map(|transfer| (transfer.destination.to_string(), transfer.amount_atomic))
             .collect();
@@ -258,7 +266,7 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         assert_eq!(sent["fee"], json!({"fixed": exactly}));
         assert_eq!(sent["fee_limit"], json!(exactly));
         built += 1;
-        largest = largest.max(asked.len());
+        largest = largest.max(requested.len());
     }
     assert!(built >= 10);
     assert_eq!(largest, 255);
@@ -268,7 +276,7 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
 #[tokio::test]
 async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
     let recorded = exchange("wallet", "build_transaction", FIRST_PAYOUT);
-    let (endpoint, client) = replay(before(recorded.clone())).await;
+    let (endpoint, client) = replay(build_script(recorded.clone())).await;
     client.build(&transfers(&recorded), 0, fee(&recorded)).await?;
     assert_eq!(
         endpoint.methods(),
@@ -278,9 +286,9 @@ async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_build_that_differs_from_the_order_is_refused() {
+async fn build_that_differs_from_request_is_rejected() {
     let good = exchange("wallet", "build_transaction", FIRST_PAYOUT);
-    let asked = transfers(&good);
+    let requested = transfers(&good);
     let other = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
     let (hash, payees, unexpected) = ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedAnswer");
     for (field, value, expected) in [
@@ -300,40 +308,40 @@ async fn a_build_that_differs_from_the_order_is_refused() {
     ] {
         let mut exchange = good.clone();
         *exchange.response["result"].pointer_mut(field).expect(field) = value;
-        let (_endpoint, client) = replay(before(exchange)).await;
-        let error = client.build(&asked, 0, fee(&good)).await.expect_err(expected);
+        let (_endpoint, client) = replay(build_script(exchange)).await;
+        let error = client.build(&requested, 0, fee(&good)).await.expect_err(expected);
         assert!(format!("{error:?}").starts_with(expected), "{error:?}");
-        assert_says(&error, "wallet 127.0.0.1:");
+        assert_contains(&error, "wallet 127.0.0.1:");
     }
 }
 
 #[tokio::test]
-async fn recorded_refusals_to_build_say_why() {
+async fn recorded_build_errors_include_their_kind() {
     let mut seen = 0;
     for recorded in recorded_calls("build_transaction") {
         if !recorded.response["error"].is_object() {
             continue;
         }
-        let (_endpoint, client) = replay(before(recorded.clone())).await;
+        let (_endpoint, client) = replay(build_script(recorded.clone())).await;
         let error = client.build(&[], 2, 1).await.expect_err("refused");
         assert!(!error.is_ambiguous());
         let kind = recorded.response["error"]["kind"].as_str().unwrap_or_default();
-        assert_says(&error, kind);
+        assert_contains(&error, kind);
         seen += 1;
     }
     assert!(seen >= 5);
 }
 
 #[tokio::test]
-async fn missing_credentials_and_another_network_are_named() -> anyhow::Result<()> {
+async fn bad_credentials_and_wrong_network_are_reported() -> anyhow::Result<()> {
     let denied = exchange("wallet", "get_address", "no credentials");
     let endpoint = FakeEndpoint::start(move |_| Reply::Raw(denied.status, Vec::new())).await;
     let client = WalletClient::new(&endpoint.url, "u", "wrong", Network::Devnet, TIMEOUT)?;
     let error = client.address().await.expect_err("401");
-    assert_says(&error, "401");
+    assert_contains(&error, "401");
     assert!(!error.is_ambiguous());
 
-    let (endpoint, _) = replay(before(any("get_balance"))).await;
+    let (endpoint, _) = replay(build_script(any("get_balance"))).await;
     let client = WalletClient::new(&endpoint.url, "u", "p", Network::Testnet, TIMEOUT)?;
     let error = client.build(&[], 0, 1).await.expect_err("another network");
     assert!(

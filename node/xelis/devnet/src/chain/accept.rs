@@ -3,7 +3,7 @@
 use raftpool_chain::{BlockHeader, Hash};
 use raftpool_pow::Difficulty;
 
-use super::{Chain, MAX_TIPS, order::Unexecuted, template};
+use super::{Chain, MAX_TIPS, order::RevertPolicy, template};
 
 /// How far a block's timestamp may be ahead of the daemon's clock.
 pub const TIMESTAMP_IN_FUTURE_LIMIT_MS: u64 = 2_000;
@@ -21,7 +21,7 @@ pub enum Proof {
 
 /// The reason why a block is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum BlockRefusal {
+pub enum BlockRejection {
     #[error("Block is already in chain")]
     AlreadyInChain,
     /// The hash is above the target.
@@ -31,29 +31,19 @@ pub enum BlockRefusal {
     #[error("Block height is in stable height which is not allowed")]
     HeightIsStable,
     #[error("Timestamp {timestamp_ms} is greater than current time {now_ms}")]
-    TimestampInFuture {
-        timestamp_ms: u64,
-        now_ms: u64,
-    },
+    TimestampInFuture { timestamp_ms: u64, now_ms: u64 },
     #[error("Timestamp {timestamp_ms} is less than parent")]
-    TimestampLessThanParent {
-        timestamp_ms: u64,
-    },
+    TimestampLessThanParent { timestamp_ms: u64 },
     /// The height is not one above the highest tip.
     #[error("Block height mismatch, expected {expected}, got {actual}.")]
-    InvalidHeight {
-        expected: u64,
-        actual: u64,
-    },
+    InvalidHeight { expected: u64, actual: u64 },
     #[error("Invalid block version")]
     InvalidVersion,
     /// The block has no tips, too many, or a duplicate.
     #[error("Invalid tips count")]
     InvalidTipsCount,
     #[error("Invalid tips: {tip} not found")]
-    UnknownTip {
-        tip: Hash,
-    },
+    UnknownTip { tip: Hash },
     /// The tips are not sorted by cumulative difficulty.
     #[error("Invalid tips order")]
     InvalidTipsOrder,
@@ -64,15 +54,13 @@ pub enum BlockRefusal {
     #[error("Block deviates too much from the chain")]
     Deviation,
     #[error("Transaction {transaction} not found")]
-    UnknownTransaction {
-        transaction: Hash,
-    },
+    UnknownTransaction { transaction: Hash },
     /// The miner key is not a valid curve point.
     #[error("Invalid miner key")]
     InvalidMinerKey,
 }
 
-impl BlockRefusal {
+impl BlockRejection {
     /// Returns the error kind for the daemon's response.
     #[must_use]
     pub fn kind(&self) -> &'static str {
@@ -101,103 +89,103 @@ impl Chain {
     /// # Errors
     ///
     /// Returns the first consensus rule that the block violates, and leaves the chain unchanged.
-    pub fn add_block(&mut self, header: BlockHeader, proof: Proof) -> Result<Hash, BlockRefusal> {
+    pub fn add_block(&mut self, header: BlockHeader, proof: Proof) -> Result<Hash, BlockRejection> {
         let hash = header.block_hash();
         if self.blocks.contains_key(&hash) {
-            return Err(BlockRefusal::AlreadyInChain);
+            return Err(BlockRejection::AlreadyInChain);
         }
         self.check_tips(&header)?;
-        self.check_place(&header)?;
+        self.check_position(&header)?;
         self.check_content(&header)?;
         let difficulty = self.difficulty_on(&header.tips);
         if let Proof::Hash(pow_hash) = proof
             && !Difficulty::from_u128(difficulty)
                 .is_ok_and(|difficulty| difficulty.target().is_met_by(&pow_hash))
         {
-            return Err(BlockRefusal::InvalidDifficulty);
+            return Err(BlockRejection::InvalidDifficulty);
         }
-        let before = self.marks();
-        let cumulative_difficulty = self.cumulative_on(&header.tips) + difficulty;
+        let before = self.head();
+        let cumulative_difficulty = self.cumulative_difficulty_on(&header.tips) + difficulty;
         let tips = header.tips.clone();
         self.insert(header, difficulty, cumulative_difficulty);
-        self.has_given_template = false;
+        self.has_served_template = false;
         if tips.iter().any(|tip| self.abandoned.contains(tip)) {
             self.abandoned.insert(hash);
         } else {
             self.tips.retain(|tip| !tips.contains(tip));
             self.tips.push(hash);
         }
-        self.reorganize(Unexecuted::of(self.rules.returns_to_mempool));
-        self.tell_new_block(&hash);
-        self.tell_new_template();
-        self.tell_changes_since(&before);
+        self.reorganize(RevertPolicy::of(self.rules.returns_to_mempool));
+        self.emit_new_block(&hash);
+        self.emit_new_template();
+        self.emit_changes_since(&before);
         Ok(hash)
     }
 
-    fn check_tips(&self, header: &BlockHeader) -> Result<(), BlockRefusal> {
+    fn check_tips(&self, header: &BlockHeader) -> Result<(), BlockRejection> {
         let tips = &header.tips;
         let is_repeated = (1..tips.len()).any(|index| tips[..index].contains(&tips[index]));
         if tips.is_empty() || tips.len() > MAX_TIPS || is_repeated {
-            return Err(BlockRefusal::InvalidTipsCount);
+            return Err(BlockRejection::InvalidTipsCount);
         }
         if let Some(tip) = tips.iter().find(|tip| !self.blocks.contains_key(*tip)) {
-            return Err(BlockRefusal::UnknownTip { tip: *tip });
+            return Err(BlockRejection::UnknownTip { tip: *tip });
         }
         let mut sorted = tips.clone();
         self.sort_best_first(&mut sorted);
         if sorted != *tips {
-            return Err(BlockRefusal::InvalidTipsOrder);
+            return Err(BlockRejection::InvalidTipsOrder);
         }
         let difficulty = |tip: &Hash| self.blocks.get(tip).map_or(0, |block| block.difficulty);
         if tips[1..].iter().any(|tip| !template::is_near(difficulty(tip), difficulty(&tips[0]))) {
-            return Err(BlockRefusal::InvalidTipsDifficulty);
+            return Err(BlockRejection::InvalidTipsDifficulty);
         }
         Ok(())
     }
 
-    fn check_place(&self, header: &BlockHeader) -> Result<(), BlockRefusal> {
+    fn check_position(&self, header: &BlockHeader) -> Result<(), BlockRejection> {
         let (expected, actual) = (self.height_on(&header.tips), header.height);
         if actual != expected {
-            return Err(BlockRefusal::InvalidHeight { expected, actual });
+            return Err(BlockRejection::InvalidHeight { expected, actual });
         }
         if header.height <= self.stable_height() {
-            return Err(BlockRefusal::HeightIsStable);
+            return Err(BlockRejection::HeightIsStable);
         }
         let is_far = |tip: &Hash| header.height - self.height_of(tip) > TIP_DISTANCE_LIMIT;
-        if header.tips.iter().any(is_far) || self.stands_below_stable(&header.tips) {
-            return Err(BlockRefusal::Deviation);
+        if header.tips.iter().any(is_far) || self.forks_below_stable(&header.tips) {
+            return Err(BlockRejection::Deviation);
         }
         Ok(())
     }
 
-    fn check_content(&self, header: &BlockHeader) -> Result<(), BlockRefusal> {
+    fn check_content(&self, header: &BlockHeader) -> Result<(), BlockRejection> {
         if header.version != self.rules.block_version() {
-            return Err(BlockRefusal::InvalidVersion);
+            return Err(BlockRejection::InvalidVersion);
         }
         let (timestamp_ms, now_ms) = (header.timestamp_ms, self.now_ms());
         if timestamp_ms > now_ms.saturating_add(TIMESTAMP_IN_FUTURE_LIMIT_MS) {
-            return Err(BlockRefusal::TimestampInFuture { timestamp_ms, now_ms });
+            return Err(BlockRejection::TimestampInFuture { timestamp_ms, now_ms });
         }
         if timestamp_ms < self.newest_timestamp_ms(&header.tips) {
-            return Err(BlockRefusal::TimestampLessThanParent { timestamp_ms });
+            return Err(BlockRejection::TimestampLessThanParent { timestamp_ms });
         }
         if raftpool_chain::Address::from_key(header.miner_key, self.rules.network).is_err() {
-            return Err(BlockRefusal::InvalidMinerKey);
+            return Err(BlockRejection::InvalidMinerKey);
         }
         match header.transactions.iter().find(|hash| !self.transactions.contains_key(*hash)) {
             Some(transaction) => {
-                Err(BlockRefusal::UnknownTransaction { transaction: *transaction })
+                Err(BlockRejection::UnknownTransaction { transaction: *transaction })
             }
             None => Ok(()),
         }
     }
 
     /// Returns whether an unordered branch of `tips` reaches down to the stable height.
-    pub(super) fn stands_below_stable(&self, tips: &[Hash]) -> bool {
+    pub(super) fn forks_below_stable(&self, tips: &[Hash]) -> bool {
         let floor = self.stable_height();
-        let mut open = tips.to_vec();
+        let mut stack = tips.to_vec();
         let mut seen = std::collections::HashSet::new();
-        while let Some(hash) = open.pop() {
+        while let Some(hash) = stack.pop() {
             if self.topoheights.contains_key(&hash) || !seen.insert(hash) {
                 continue;
             }
@@ -207,12 +195,12 @@ impl Chain {
             if block.header.height <= floor {
                 return true;
             }
-            open.extend_from_slice(&block.header.tips);
+            stack.extend_from_slice(&block.header.tips);
         }
         false
     }
 
-    fn cumulative_on(&self, tips: &[Hash]) -> u128 {
+    fn cumulative_difficulty_on(&self, tips: &[Hash]) -> u128 {
         let Some((best, others)) = tips.split_first() else {
             return 0;
         };
@@ -222,6 +210,6 @@ impl Chain {
             .filter_map(|hash| self.blocks.get(hash))
             .map(|block| block.difficulty)
             .sum();
-        self.cumulative_of(best) + beyond
+        self.cumulative_difficulty_of(best) + beyond
     }
 }

@@ -23,7 +23,7 @@ struct Account {
 
 /// An account's state before a reorganization rolled it back.
 #[derive(Debug, Clone, Copy)]
-struct Undone {
+struct UndoRecord {
     /// Sequence number of the rollback across all accounts, starting at 1.
     number: u64,
     nonce: u64,
@@ -36,7 +36,7 @@ pub struct Accounts {
     // Ordered to make listings deterministic.
     by_key: BTreeMap<[u8; 32], Account>,
     /// Each account's rollbacks since its last spend, oldest first.
-    undone: BTreeMap<[u8; 32], Vec<Undone>>,
+    undone: BTreeMap<[u8; 32], Vec<UndoRecord>>,
     undo_count: u64,
 }
 
@@ -112,7 +112,7 @@ impl Accounts {
     ///
     /// After synchronizing, a wallet refreshes its balance only when a block affects the account,
     /// and its nonce only when it spends.
-    pub(crate) fn as_followed(&self, key: &[u8; 32], undo_count: u64) -> (u64, u64) {
+    pub(crate) fn wallet_view(&self, key: &[u8; 32], undo_count: u64) -> (u64, u64) {
         let undone = self.undone.get(key).into_iter().flatten();
         let mut missed = undone.filter(|undone| undone.number > undo_count);
         let nonce = missed.clone().next().map(|undone| undone.nonce);
@@ -155,7 +155,7 @@ impl Accounts {
     /// Rolls back an account's changes at `topoheight` and later.
     pub(super) fn undo_from(&mut self, key: &[u8; 32], topoheight: u64) {
         self.undo_count += 1;
-        let before = Undone {
+        let before = UndoRecord {
             number: self.undo_count,
             nonce: self.next_nonce(key),
             balance_atomic: Some(self.balance_atomic(key)),

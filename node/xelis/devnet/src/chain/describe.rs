@@ -33,7 +33,7 @@ impl Chain {
     pub fn block_json(&self, hash: &Hash, include_transactions: bool) -> Option<Value> {
         let block = self.block(hash)?;
         let header = &block.header;
-        let mut answer = json!({
+        let mut response = json!({
             "block_type": self.block_type(hash),
             "cumulative_difficulty": block.cumulative_difficulty.to_string(),
             "difficulty": block.difficulty.to_string(),
@@ -49,15 +49,15 @@ impl Chain {
             "version": header.version,
         });
         if let Some(topoheight) = self.topoheight_of(hash)
-            && let Some(placed) = self.placed(topoheight)
+            && let Some(ordered) = self.ordered(topoheight)
         {
-            answer["topoheight"] = json!(topoheight);
-            answer["reward"] = json!(placed.reward.total_atomic);
-            answer["miner_reward"] = json!(placed.reward.miner_atomic);
-            answer["dev_reward"] = json!(placed.reward.dev_atomic);
-            answer["supply"] = json!(placed.supply_atomic);
-            answer["total_fees"] = json!(placed.fees_atomic);
-            answer["total_fees_burned"] = json!(placed.burned_atomic);
+            response["topoheight"] = json!(topoheight);
+            response["reward"] = json!(ordered.reward.total_atomic);
+            response["miner_reward"] = json!(ordered.reward.miner_atomic);
+            response["dev_reward"] = json!(ordered.reward.dev_atomic);
+            response["supply"] = json!(ordered.supply_atomic);
+            response["total_fees"] = json!(ordered.fees_atomic);
+            response["total_fees_burned"] = json!(ordered.burned_atomic);
         }
         if include_transactions {
             let transactions: Vec<Value> = header
@@ -66,44 +66,44 @@ impl Chain {
                 .filter_map(|transaction| self.transactions.get(transaction))
                 .map(|transaction| transaction.to_json(self.rules.network))
                 .collect();
-            answer["transactions"] = Value::Array(transactions);
+            response["transactions"] = Value::Array(transactions);
         }
-        Some(answer)
+        Some(response)
     }
 
     /// Returns the `get_transaction` result for a transaction, or `None` if it is unknown.
     #[must_use]
     pub fn transaction_json(&self, hash: &Hash) -> Option<Value> {
         let in_blocks = self.blocks_of_transaction.get(hash);
-        let waiting = self.mempool.get(hash);
+        let pending = self.mempool.get(hash);
         // The official daemon knows a transaction if it was ever in a block or is in the mempool.
-        if in_blocks.is_none() && waiting.is_none() {
+        if in_blocks.is_none() && pending.is_none() {
             return None;
         }
         let transaction = self.transactions.get(hash)?;
-        let mut answer = transaction.to_json(self.rules.network);
-        if let Some(fee_paid_atomic) = self.told_fee_atomic(transaction) {
+        let mut response = transaction.to_json(self.rules.network);
+        if let Some(fee_paid_atomic) = self.reported_fee_atomic(transaction) {
             let limit_atomic = transaction.draft.fee_limit_atomic;
-            answer["fee_paid"] = json!(fee_paid_atomic);
-            answer["fee_refund"] = json!(limit_atomic - fee_paid_atomic);
+            response["fee_paid"] = json!(fee_paid_atomic);
+            response["fee_refund"] = json!(limit_atomic - fee_paid_atomic);
         }
-        answer["blocks"] = json!(in_blocks);
-        answer["executed_in_block"] = json!(self.executor_of(hash));
+        response["blocks"] = json!(in_blocks);
+        response["executed_in_block"] = json!(self.executor_of(hash));
         // The daemon checks stored blocks first, so a transaction in any block is never reported as
         // pending.
-        let shown_waiting = waiting.filter(|_| in_blocks.is_none());
-        answer["in_mempool"] = json!(shown_waiting.is_some());
-        answer["first_seen"] = json!(shown_waiting.map(|waiting| waiting.first_seen_s));
-        Some(answer)
+        let shown_pending = pending.filter(|_| in_blocks.is_none());
+        response["in_mempool"] = json!(shown_pending.is_some());
+        response["first_seen"] = json!(shown_pending.map(|pending| pending.first_seen_s));
+        Some(response)
     }
 
     /// Returns all executed transactions in execution order.
     #[must_use]
     pub fn executed_transactions(&self) -> Vec<ExecutedTransaction> {
         let mut list = Vec::new();
-        for (topoheight, placed) in self.order.iter().enumerate() {
-            for execution in &placed.executed {
-                list.extend(self.describe_execution(execution, placed.hash, topoheight as u64));
+        for (topoheight, ordered) in self.order.iter().enumerate() {
+            for execution in &ordered.executed {
+                list.extend(self.describe_execution(execution, ordered.hash, topoheight as u64));
             }
         }
         list
@@ -118,7 +118,7 @@ impl Chain {
     ///
     /// The daemon computes it at request time, so it omits the fee for accounts that the
     /// transaction itself created.
-    fn told_fee_atomic(&self, transaction: &Transaction) -> Option<u64> {
+    fn reported_fee_atomic(&self, transaction: &Transaction) -> Option<u64> {
         let block = self.block(&self.executor_of(&transaction.hash)?)?;
         let required_atomic = self.minimum_fee_atomic(transaction, block.fee_per_kib_atomic);
         Some(transaction.draft.fee_atomic.max(required_atomic))

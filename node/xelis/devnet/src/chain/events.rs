@@ -38,7 +38,7 @@ pub struct Event {
 }
 
 /// A snapshot of the chain's head, compared before and after a change to derive events.
-pub(super) struct Marks {
+pub(super) struct ChainHead {
     height: u64,
     topoheight: u64,
     top: Hash,
@@ -47,8 +47,8 @@ pub(super) struct Marks {
 }
 
 impl Chain {
-    pub(super) fn marks(&self) -> Marks {
-        Marks {
+    pub(super) fn head(&self) -> ChainHead {
+        ChainHead {
             height: self.height(),
             topoheight: self.topoheight(),
             top: self.top_hash(),
@@ -57,35 +57,35 @@ impl Chain {
         }
     }
 
-    pub(super) fn tell(&mut self, name: &'static str, mut body: Value) {
+    pub(super) fn emit(&mut self, name: &'static str, mut body: Value) {
         body["event"] = json!(name);
         self.events.push(Event { name, body });
     }
 
-    pub(super) fn tell_new_block(&mut self, hash: &Hash) {
+    pub(super) fn emit_new_block(&mut self, hash: &Hash) {
         let Some(mut fields) = self.block_json(hash, false) else {
             return;
         };
         fields["transactions"] = json!([]);
-        self.tell("new_block", fields);
+        self.emit("new_block", fields);
     }
 
     /// Notifies subscribers that the block template has changed.
-    pub fn tell_new_template(&mut self) {
+    pub fn emit_new_template(&mut self) {
         let work = self.next_work(super::DEV_KEY);
-        self.tell("new_block_template", work.to_json());
+        self.emit("new_block_template", work.to_json());
     }
 
-    pub(super) fn tell_changes_since(&mut self, before: &Marks) {
-        let now = self.marks();
+    pub(super) fn emit_changes_since(&mut self, before: &ChainHead) {
+        let now = self.head();
         if now.topoheight != before.topoheight
             || now.top != before.top
             || now.height != before.height
         {
-            self.tell("new_topo_height", json!({ "new_topoheight": now.topoheight }));
+            self.emit("new_topo_height", json!({ "new_topoheight": now.topoheight }));
         }
         if now.stable_height != before.stable_height {
-            self.tell(
+            self.emit(
                 "stable_height_changed",
                 json!({
                     "new_stable_height": now.stable_height,
@@ -94,7 +94,7 @@ impl Chain {
             );
         }
         if now.stable_topoheight != before.stable_topoheight {
-            self.tell(
+            self.emit(
                 "stable_topo_height_changed",
                 json!({
                     "new_stable_topoheight": now.stable_topoheight,
@@ -104,7 +104,7 @@ impl Chain {
         }
     }
 
-    pub(super) fn tell_added_to_mempool(&mut self, transaction: &Transaction, first_seen_s: u64) {
+    pub(super) fn emit_added_to_mempool(&mut self, transaction: &Transaction, first_seen_s: u64) {
         let size = transaction.bytes.len();
         let kib = (size as u64).div_ceil(1_024);
         let fields = json!({
@@ -115,6 +115,6 @@ impl Chain {
             "size": size,
             "source": crate::transaction::address_text(&transaction.draft.source, self.rules.network),
         });
-        self.tell("transaction_added_in_mempool", fields);
+        self.emit("transaction_added_in_mempool", fields);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use raftpool_chain::Hash;
 use serde_json::json;
 
-use super::{Chain, DEV_KEY, Execution, Placed, order::Unexecuted};
+use super::{Chain, DEV_KEY, Execution, OrderedBlock, order::RevertPolicy};
 use crate::{
     emission,
     fees::{self, FEE_PER_KIB_ATOMIC},
@@ -14,7 +14,7 @@ use crate::{
 
 impl Chain {
     /// Appends a block to the order and executes its transactions.
-    pub(super) fn place(&mut self, hash: Hash) {
+    pub(super) fn execute_block(&mut self, hash: Hash) {
         let Some(block) = self.blocks.get(&hash) else {
             return;
         };
@@ -24,7 +24,7 @@ impl Chain {
         let topoheight = self.order.len() as u64;
         let supply_before = self.supply_atomic();
         let reward = emission::reward(supply_before, height);
-        let mut placed = Placed {
+        let mut ordered = OrderedBlock {
             hash,
             reward,
             supply_atomic: supply_before + reward.total_atomic,
@@ -37,32 +37,32 @@ impl Chain {
         self.accounts.credit(DEV_KEY, reward.dev_atomic, topoheight);
         self.accounts.credit(miner, reward.miner_atomic, topoheight);
         for transaction in carried {
-            self.execute(transaction, topoheight, per_kib_atomic, &mut placed);
+            self.execute(transaction, topoheight, per_kib_atomic, &mut ordered);
         }
-        placed.burned_supply_atomic += placed.burned_atomic;
-        if placed.fees_atomic > 0 {
-            self.accounts.credit(miner, placed.fees_atomic, topoheight);
+        ordered.burned_supply_atomic += ordered.burned_atomic;
+        if ordered.fees_atomic > 0 {
+            self.accounts.credit(miner, ordered.fees_atomic, topoheight);
         }
         self.topoheights.insert(hash, topoheight);
-        self.order.push(placed);
+        self.order.push(ordered);
     }
 
     /// Reverts every block from `topoheight` onward, newest first, and removes it from the order.
-    pub(super) fn unplace_from(&mut self, topoheight: usize) -> Vec<(u64, Placed)> {
+    pub(super) fn revert_from(&mut self, topoheight: usize) -> Vec<(u64, OrderedBlock)> {
         let mut removed = Vec::new();
         while self.order.len() > topoheight {
-            let Some(placed) = self.order.pop() else {
+            let Some(ordered) = self.order.pop() else {
                 break;
             };
             let at = self.order.len() as u64;
-            for key in &placed.touched {
+            for key in &ordered.touched {
                 self.accounts.undo_from(key, at);
             }
-            for execution in &placed.executed {
+            for execution in &ordered.executed {
                 self.executed_in.remove(&execution.hash);
             }
-            self.topoheights.remove(&placed.hash);
-            removed.push((at, placed));
+            self.topoheights.remove(&ordered.hash);
+            removed.push((at, ordered));
         }
         removed.reverse();
         removed
@@ -70,18 +70,22 @@ impl Chain {
 
     /// Handles the transactions of reverted blocks, and drops mempool transactions whose nonce has
     /// been used.
-    pub(super) fn settle_unexecuted(&mut self, removed: &[(u64, Placed)], fate: Unexecuted) {
-        let lost: Vec<Arc<Transaction>> = removed
+    pub(super) fn settle_unexecuted(
+        &mut self,
+        removed: &[(u64, OrderedBlock)],
+        policy: RevertPolicy,
+    ) {
+        let reverted: Vec<Arc<Transaction>> = removed
             .iter()
-            .flat_map(|(_, placed)| &placed.executed)
+            .flat_map(|(_, ordered)| &ordered.executed)
             .map(|execution| &execution.hash)
             .filter(|hash| !self.executed_in.contains_key(*hash))
             .filter_map(|hash| self.transactions.get(hash).cloned())
             .collect();
-        for transaction in lost {
+        for transaction in reverted {
             let fields = transaction.to_json(self.rules.network);
-            self.tell("transaction_orphaned", fields);
-            if fate == Unexecuted::ReturnToMempool {
+            self.emit("transaction_orphaned", fields);
+            if policy == RevertPolicy::ReturnToMempool {
                 self.return_to_mempool(transaction);
             }
         }
@@ -97,7 +101,13 @@ impl Chain {
 
     /// Executes a transaction if it has the next nonce, its sender can pay, and its fee limit
     /// covers the block's required fee. Otherwise skips it.
-    fn execute(&mut self, hash: Hash, topoheight: u64, per_kib_atomic: u64, placed: &mut Placed) {
+    fn execute(
+        &mut self,
+        hash: Hash,
+        topoheight: u64,
+        per_kib_atomic: u64,
+        ordered: &mut OrderedBlock,
+    ) {
         let Some(transaction) = self.transactions.get(&hash).cloned() else {
             return;
         };
@@ -114,34 +124,34 @@ impl Chain {
         let fee_paid_atomic = draft.fee_atomic.max(required_atomic);
         let spent_atomic = draft.with_fee_atomic(fee_paid_atomic);
         self.accounts.spend(draft.source, spent_atomic, topoheight);
-        placed.touched.push(draft.source);
-        self.pay_out(draft, topoheight, placed);
+        ordered.touched.push(draft.source);
+        self.pay_out(draft, topoheight, ordered);
         let beyond_usual_atomic = per_kib_atomic.saturating_sub(FEE_PER_KIB_ATOMIC)
-            * fees::begun_kib(transaction.bytes.len());
+            * fees::ceil_kib(transaction.bytes.len());
         let burned_atomic = fees::burned_atomic(beyond_usual_atomic);
-        placed.fees_atomic += fee_paid_atomic - burned_atomic;
-        placed.burned_atomic += burned_atomic;
-        placed.executed.push(Execution { hash, fee_paid_atomic });
-        self.executed_in.insert(hash, placed.hash);
+        ordered.fees_atomic += fee_paid_atomic - burned_atomic;
+        ordered.burned_atomic += burned_atomic;
+        ordered.executed.push(Execution { hash, fee_paid_atomic });
+        self.executed_in.insert(hash, ordered.hash);
         self.mempool.remove(&hash);
         let fields =
-            json!({ "block_hash": placed.hash, "topoheight": topoheight, "tx_hash": hash });
-        self.tell("transaction_executed", fields);
+            json!({ "block_hash": ordered.hash, "topoheight": topoheight, "tx_hash": hash });
+        self.emit("transaction_executed", fields);
     }
 
-    fn pay_out(&mut self, draft: &Draft, topoheight: u64, placed: &mut Placed) {
+    fn pay_out(&mut self, draft: &Draft, topoheight: u64, ordered: &mut OrderedBlock) {
         for payment in &draft.payments {
             let amount_atomic = payment.amount_atomic;
             match draft.purpose {
                 Purpose::Transfers => {
                     let accounts = &mut self.accounts;
                     accounts.credit(payment.destination, amount_atomic, topoheight);
-                    placed.touched.push(payment.destination);
+                    ordered.touched.push(payment.destination);
                 }
                 Purpose::ContractCall => {
                     let burned_atomic = fees::burned_atomic(amount_atomic);
-                    placed.fees_atomic += amount_atomic - burned_atomic;
-                    placed.burned_atomic += burned_atomic;
+                    ordered.fees_atomic += amount_atomic - burned_atomic;
+                    ordered.burned_atomic += burned_atomic;
                 }
                 Purpose::Blob => {}
             }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use raftpool_chain::{BlockHeader, Hash};
 use rand::{SeedableRng, rngs::StdRng};
 
-use super::{BlockRefusal, Chain, Proof, order::Unexecuted, template::Work};
+use super::{BlockRejection, Chain, Proof, order::RevertPolicy, template::Work};
 use crate::{
     fees,
     transaction::{Draft, Payment, Purpose, Transaction},
@@ -42,28 +42,19 @@ impl Production {
 pub enum ManipulationError {
     /// A produced block violated a consensus rule.
     #[error("cannot produce a block")]
-    Produce(#[source] BlockRefusal),
+    Produce(#[source] BlockRejection),
     /// The rewind would remove the genesis block.
     #[error("cannot rewind {count} blocks of a chain with topoheight {topoheight}")]
-    RewindTooFar {
-        count: u64,
-        topoheight: u64,
-    },
+    RewindTooFar { count: u64, topoheight: u64 },
     #[error("block {0} is unknown")]
     UnknownBlock(Hash),
     #[error("block {0} is stable and cannot be replaced")]
     Stable(Hash),
     /// The order at that depth is final, or a later template would not merge the old branch.
     #[error("cannot reorder {depth} heights: the maximum is {maximum}")]
-    ReorderTooDeep {
-        depth: u64,
-        maximum: u64,
-    },
+    ReorderTooDeep { depth: u64, maximum: u64 },
     #[error("the account has {available_atomic} atomic units, {required_atomic} are needed")]
-    Funds {
-        available_atomic: u64,
-        required_atomic: u64,
-    },
+    InsufficientFunds { available_atomic: u64, required_atomic: u64 },
 }
 
 impl Chain {
@@ -93,7 +84,10 @@ impl Chain {
     /// # Errors
     ///
     /// Fails if the best block is stable or the new block violates a consensus rule.
-    pub fn produce_beside_top(&mut self, miner_key: [u8; 32]) -> Result<Hash, ManipulationError> {
+    pub fn produce_sibling_of_top(
+        &mut self,
+        miner_key: [u8; 32],
+    ) -> Result<Hash, ManipulationError> {
         let tips = self.tips_of(&self.top_hash()).to_vec();
         let work = self.work_on(tips, Vec::new(), miner_key);
         self.add_work(work)
@@ -108,20 +102,20 @@ impl Chain {
         if count > topoheight {
             return Err(ManipulationError::RewindTooFar { count, topoheight });
         }
-        let before = self.marks();
-        let removed = self.unplace_from((topoheight - count + 1) as usize);
-        for (_, placed) in &removed {
-            self.forget_block(&placed.hash);
+        let before = self.head();
+        let removed = self.revert_from((topoheight - count + 1) as usize);
+        for (_, ordered) in &removed {
+            self.remove_block(&ordered.hash);
         }
-        self.forget_headless_blocks();
+        self.remove_detached_blocks();
         self.update_stable();
         self.find_tips();
-        let fate = Unexecuted::of(return_to_mempool);
-        self.settle_unexecuted(&removed, fate);
-        self.reorganize(fate);
-        self.has_given_template = false;
-        self.tell_new_template();
-        self.tell_changes_since(&before);
+        let policy = RevertPolicy::of(return_to_mempool);
+        self.settle_unexecuted(&removed, policy);
+        self.reorganize(policy);
+        self.has_served_template = false;
+        self.emit_new_template();
+        self.emit_changes_since(&before);
         Ok(())
     }
 
@@ -171,7 +165,7 @@ impl Chain {
             .order
             .iter()
             .rev()
-            .filter_map(|placed| self.blocks.get(&placed.hash))
+            .filter_map(|ordered| self.blocks.get(&ordered.hash))
             .find(|block| block.header.height == first_height)
             .map(|block| block.header.tips.clone())
             .unwrap_or_default();
@@ -197,11 +191,11 @@ impl Chain {
         let nonce = self.accounts.next_nonce(&source);
         let available_atomic = self.accounts.balance_atomic(&source);
         let transaction =
-            self.write((source, nonce), available_atomic, Purpose::Transfers, payment)?;
+            self.build_transaction((source, nonce), available_atomic, Purpose::Transfers, payment)?;
         if let Some(hash) = self.mempool.with_nonce(&source, nonce) {
             self.mempool.remove(&hash);
         }
-        self.add_waiting(Arc::clone(&transaction));
+        self.add_to_mempool(Arc::clone(&transaction));
         Ok(transaction.hash)
     }
 
@@ -212,16 +206,17 @@ impl Chain {
         purpose: Purpose,
         payment: Payment,
     ) -> Result<Hash, ManipulationError> {
-        let waiting = self.mempool.of_account(&source);
-        let last = waiting.and_then(|nonces| nonces.keys().next_back());
+        let pending = self.mempool.for_account(&source);
+        let last = pending.and_then(|nonces| nonces.keys().next_back());
         let nonce = last.map_or_else(|| self.accounts.next_nonce(&source), |last| last + 1);
         let available_atomic = self.available_atomic(&source);
-        let transaction = self.write((source, nonce), available_atomic, purpose, payment)?;
-        self.add_waiting(Arc::clone(&transaction));
+        let transaction =
+            self.build_transaction((source, nonce), available_atomic, purpose, payment)?;
+        self.add_to_mempool(Arc::clone(&transaction));
         Ok(transaction.hash)
     }
 
-    fn write(
+    fn build_transaction(
         &mut self,
         (source, nonce): ([u8; 32], u64),
         available_atomic: u64,
@@ -232,7 +227,7 @@ impl Chain {
         let fee_atomic = fees::minimum_fee_atomic(size, 1, 1, self.next_base_fee_atomic());
         let reference_topoheight = self.stable_topoheight;
         let reference_hash =
-            self.placed(reference_topoheight).map_or(Hash([0; 32]), |placed| placed.hash);
+            self.ordered(reference_topoheight).map_or(Hash([0; 32]), |ordered| ordered.hash);
         let draft = Draft {
             purpose,
             source,
@@ -245,7 +240,7 @@ impl Chain {
         };
         let required_atomic = draft.reserved_atomic();
         if available_atomic < required_atomic {
-            return Err(ManipulationError::Funds { available_atomic, required_atomic });
+            return Err(ManipulationError::InsufficientFunds { available_atomic, required_atomic });
         }
         Ok(Arc::new(Transaction::build(draft, &mut self.random)))
     }
@@ -296,7 +291,7 @@ impl Chain {
         }
     }
 
-    fn forget_block(&mut self, hash: &Hash) {
+    fn remove_block(&mut self, hash: &Hash) {
         let Some(block) = self.blocks.remove(hash) else {
             return;
         };
@@ -314,24 +309,24 @@ impl Chain {
         self.abandoned.remove(hash);
     }
 
-    fn forget_headless_blocks(&mut self) {
+    fn remove_detached_blocks(&mut self) {
         let by_height: Vec<Hash> = self.by_height.values().flatten().copied().collect();
         for hash in by_height {
             let tips = self.tips_of(&hash);
             if tips.iter().any(|tip| !self.blocks.contains_key(tip)) {
-                self.forget_block(&hash);
+                self.remove_block(&hash);
             }
         }
     }
 
     /// Recomputes the tips, which are the blocks without children. Abandoned blocks are ignored.
     fn find_tips(&mut self) {
-        let living = || self.blocks.values().filter(|block| !self.abandoned.contains(&block.hash));
+        let active = || self.blocks.values().filter(|block| !self.abandoned.contains(&block.hash));
         let built_on: std::collections::HashSet<Hash> =
-            living().flat_map(|block| block.header.tips.iter().copied()).collect();
+            active().flat_map(|block| block.header.tips.iter().copied()).collect();
         let stable_height = self.stable_height();
         let top = self.top_hash();
-        let mut tips: Vec<Hash> = living()
+        let mut tips: Vec<Hash> = active()
             .filter(|block| !built_on.contains(&block.hash))
             .filter(|block| block.header.height > stable_height || block.hash == top)
             .map(|block| block.hash)

@@ -10,7 +10,7 @@ use raftpool_chain::Hash;
 use crate::transaction::Transaction;
 
 #[derive(Debug, Clone)]
-pub struct Waiting {
+pub struct MempoolEntry {
     pub transaction: Arc<Transaction>,
     /// Arrival time, in seconds since the Unix epoch.
     pub first_seen_s: u64,
@@ -18,29 +18,29 @@ pub struct Waiting {
 
 #[derive(Debug, Clone, Default)]
 pub struct Mempool {
-    by_hash: HashMap<Hash, Waiting>,
+    by_hash: HashMap<Hash, MempoolEntry>,
     by_account: BTreeMap<[u8; 32], BTreeMap<u64, Hash>>,
 }
 
 impl Mempool {
     #[must_use]
-    pub fn get(&self, hash: &Hash) -> Option<&Waiting> {
+    pub fn get(&self, hash: &Hash) -> Option<&MempoolEntry> {
         self.by_hash.get(hash)
     }
 
     /// Returns an account's pending transactions by nonce.
     #[must_use]
-    pub fn of_account(&self, key: &[u8; 32]) -> Option<&BTreeMap<u64, Hash>> {
+    pub fn for_account(&self, key: &[u8; 32]) -> Option<&BTreeMap<u64, Hash>> {
         self.by_account.get(key)
     }
 
     /// Returns the hash of the account's pending transaction with this nonce.
     pub(super) fn with_nonce(&self, key: &[u8; 32], nonce: u64) -> Option<Hash> {
-        self.of_account(key)?.get(&nonce).copied()
+        self.for_account(key)?.get(&nonce).copied()
     }
 
     /// Iterates over all pending transactions, ordered by account and nonce.
-    pub fn iter(&self) -> impl Iterator<Item = &Waiting> {
+    pub fn iter(&self) -> impl Iterator<Item = &MempoolEntry> {
         self.by_account
             .values()
             .flat_map(BTreeMap::values)
@@ -55,11 +55,11 @@ impl Mempool {
     /// Returns the total amount reserved by an account's pending transactions.
     #[must_use]
     pub fn spent_by_atomic(&self, key: &[u8; 32]) -> u64 {
-        self.of_account(key)
+        self.for_account(key)
             .into_iter()
             .flat_map(BTreeMap::values)
             .filter_map(|hash| self.by_hash.get(hash))
-            .map(|waiting| waiting.transaction.draft.reserved_atomic())
+            .map(|entry| entry.transaction.draft.reserved_atomic())
             .sum()
     }
 
@@ -68,20 +68,20 @@ impl Mempool {
             .entry(transaction.draft.source)
             .or_default()
             .insert(transaction.draft.nonce, transaction.hash);
-        let waiting = Waiting { transaction, first_seen_s };
-        self.by_hash.insert(waiting.transaction.hash, waiting);
+        let entry = MempoolEntry { transaction, first_seen_s };
+        self.by_hash.insert(entry.transaction.hash, entry);
     }
 
-    pub(super) fn remove(&mut self, hash: &Hash) -> Option<Waiting> {
-        let waiting = self.by_hash.remove(hash)?;
-        let draft = &waiting.transaction.draft;
+    pub(super) fn remove(&mut self, hash: &Hash) -> Option<MempoolEntry> {
+        let entry = self.by_hash.remove(hash)?;
+        let draft = &entry.transaction.draft;
         if let Some(nonces) = self.by_account.get_mut(&draft.source) {
             nonces.remove(&draft.nonce);
             if nonces.is_empty() {
                 self.by_account.remove(&draft.source);
             }
         }
-        Some(waiting)
+        Some(entry)
     }
 
     pub(super) fn clear(&mut self) {
@@ -94,10 +94,10 @@ impl Mempool {
         let used: Vec<Hash> = self
             .by_hash
             .values()
-            .filter(|waiting| {
-                waiting.transaction.draft.nonce < next_nonce(&waiting.transaction.draft.source)
+            .filter(|entry| {
+                entry.transaction.draft.nonce < next_nonce(&entry.transaction.draft.source)
             })
-            .map(|waiting| waiting.transaction.hash)
+            .map(|entry| entry.transaction.hash)
             .collect();
         for hash in used {
             self.remove(&hash);

@@ -17,15 +17,15 @@ const SIDE_BLOCK_LOOKBACK: u64 = 24;
 
 /// How to handle transactions that a reorganization reverts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Unexecuted {
+pub(super) enum RevertPolicy {
     ReturnToMempool,
     /// Drop them. They can be resubmitted only by a client that kept their bytes.
-    Forget,
+    Discard,
 }
 
-impl Unexecuted {
+impl RevertPolicy {
     pub(super) fn of(returns_to_mempool: bool) -> Self {
-        if returns_to_mempool { Self::ReturnToMempool } else { Self::Forget }
+        if returns_to_mempool { Self::ReturnToMempool } else { Self::Discard }
     }
 }
 
@@ -42,36 +42,36 @@ impl Chain {
         let height = self.height_of(hash);
         let first = topoheight.saturating_sub(SIDE_BLOCK_LOOKBACK).max(1);
         let is_side = (first..topoheight)
-            .filter_map(|before| self.placed(before))
-            .any(|placed| self.height_of(&placed.hash) >= height);
+            .filter_map(|before| self.ordered(before))
+            .any(|ordered_block| self.height_of(&ordered_block.hash) >= height);
         if is_side { "Side" } else { "Normal" }
     }
 
     /// Updates the order, execution state, stable block, tips and mempool to match the DAG.
-    pub(super) fn reorganize(&mut self, unexecuted: Unexecuted) {
+    pub(super) fn reorganize(&mut self, policy: RevertPolicy) {
         let Some(&best) = self.usable_tips().first() else {
             return;
         };
-        let wanted = self.order_above_stable(best);
+        let new_order = self.order_above_stable(best);
         let first = self.stable_topoheight as usize + 1;
-        let kept = wanted
+        let kept = new_order
             .iter()
             .zip(self.order.get(first..).unwrap_or_default())
-            .take_while(|(hash, placed)| **hash == placed.hash)
+            .take_while(|(hash, ordered_block)| **hash == ordered_block.hash)
             .count();
-        let removed = self.unplace_from(first + kept);
-        for hash in &wanted[kept..] {
-            self.place(*hash);
+        let removed = self.revert_from(first + kept);
+        for hash in &new_order[kept..] {
+            self.execute_block(*hash);
             let topoheight = self.topoheights.get(hash);
             let fields = json!({
                 "block_hash": hash.to_string(),
                 "block_type": self.block_type(hash),
                 "topoheight": topoheight,
             });
-            self.tell("block_ordered", fields);
+            self.emit("block_ordered", fields);
         }
-        self.tell_orphans(&removed);
-        self.settle_unexecuted(&removed, unexecuted);
+        self.emit_orphans(&removed);
+        self.settle_unexecuted(&removed, policy);
         self.update_stable();
         self.prune_tips();
     }
@@ -100,15 +100,15 @@ impl Chain {
     /// Returns the tips that a new block may build on, best first.
     pub(super) fn usable_tips(&self) -> Vec<Hash> {
         let mut tips = self.tips();
-        tips.retain(|tip| !self.abandoned.contains(tip) && !self.stands_below_stable(&[*tip]));
+        tips.retain(|tip| !self.abandoned.contains(tip) && !self.forks_below_stable(&[*tip]));
         tips
     }
 
     fn is_sync(&self, topoheight: u64, top_height: u64) -> bool {
-        let Some(placed) = self.placed(topoheight) else {
+        let Some(ordered_block) = self.ordered(topoheight) else {
             return false;
         };
-        let height = self.height_of(&placed.hash);
+        let height = self.height_of(&ordered_block.hash);
         if height == 0 {
             return true;
         }
@@ -116,19 +116,19 @@ impl Chain {
             && self
                 .blocks_at_height(height)
                 .iter()
-                .all(|other| *other == placed.hash || !self.topoheights.contains_key(other))
+                .all(|other| *other == ordered_block.hash || !self.topoheights.contains_key(other))
     }
 
     fn collect_past(&self, from: Hash, floor: u64, past: &mut HashSet<Hash>) {
-        let mut open = vec![from];
-        while let Some(hash) = open.pop() {
+        let mut stack = vec![from];
+        while let Some(hash) = stack.pop() {
             if !past.insert(hash) {
                 continue;
             }
             if let Some(block) = self.blocks.get(&hash)
                 && block.header.height > floor
             {
-                open.extend_from_slice(&block.header.tips);
+                stack.extend_from_slice(&block.header.tips);
             }
         }
     }
@@ -139,8 +139,8 @@ impl Chain {
         let floor = self.stable_height();
         let mut ordered = Vec::new();
         let mut done = HashSet::new();
-        let mut open = vec![(best, false)];
-        while let Some((hash, tips_are_done)) = open.pop() {
+        let mut stack = vec![(best, false)];
+        while let Some((hash, tips_are_done)) = stack.pop() {
             if tips_are_done {
                 ordered.push(hash);
                 continue;
@@ -150,24 +150,25 @@ impl Chain {
             };
             // A block that was merged late may be ordered after the stable block without having a
             // greater height.
-            let is_open = match self.topoheight_of(&hash) {
+            let is_above_stable = match self.topoheight_of(&hash) {
                 Some(topoheight) => topoheight > self.stable_topoheight,
                 None => block.header.height > floor,
             };
-            if !is_open || !done.insert(hash) {
+            if !is_above_stable || !done.insert(hash) {
                 continue;
             }
-            open.push((hash, true));
-            open.extend(block.header.tips.iter().rev().map(|tip| (*tip, false)));
+            stack.push((hash, true));
+            stack.extend(block.header.tips.iter().rev().map(|tip| (*tip, false)));
         }
         ordered
     }
 
-    fn tell_orphans(&mut self, removed: &[(u64, super::Placed)]) {
-        for (old_topoheight, placed) in removed {
-            if !self.topoheights.contains_key(&placed.hash) {
-                let fields = json!({ "block_hash": placed.hash, "old_topoheight": old_topoheight });
-                self.tell("block_orphaned", fields);
+    fn emit_orphans(&mut self, removed: &[(u64, super::OrderedBlock)]) {
+        for (old_topoheight, ordered_block) in removed {
+            if !self.topoheights.contains_key(&ordered_block.hash) {
+                let fields =
+                    json!({ "block_hash": ordered_block.hash, "old_topoheight": old_topoheight });
+                self.emit("block_orphaned", fields);
             }
         }
     }

@@ -12,7 +12,7 @@ use crate::{
 
 /// The reason why a transaction is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum TransactionRefusal {
+pub enum TransactionRejection {
     /// The transaction has already been executed.
     #[error("TX {0} is already in blockchain")]
     AlreadyInBlockchain(Hash),
@@ -33,19 +33,12 @@ pub enum TransactionRefusal {
     },
     /// The nonce is not the account's next one.
     #[error("Invalid TX {hash} nonce, got {actual} expected {expected}")]
-    InvalidNonce {
-        hash: Hash,
-        actual: u64,
-        expected: u64,
-    },
+    InvalidNonce { hash: Hash, actual: u64, expected: u64 },
     /// The bytes were changed after signing.
     #[error("Invalid signature")]
     InvalidSignature,
-    #[error("Invalid Tx fee, expected at least {}, got {}", coins(*.expected_atomic), coins(*.actual_atomic))]
-    InvalidFee {
-        expected_atomic: u64,
-        actual_atomic: u64,
-    },
+    #[error("Invalid Tx fee, expected at least {}, got {}", format_coins(*.expected_atomic), format_coins(*.actual_atomic))]
+    InvalidFee { expected_atomic: u64, actual_atomic: u64 },
     /// The sender mined a block between the stable height and the reference.
     #[error(
         "transaction has an invalid reference: block height {height} is higher than stable height {stable_height}"
@@ -66,7 +59,7 @@ pub enum TransactionRefusal {
     InvalidProof,
 }
 
-impl TransactionRefusal {
+impl TransactionRejection {
     /// Returns the error kind for the daemon's response.
     #[must_use]
     pub fn kind(&self) -> &'static str {
@@ -95,60 +88,60 @@ impl Chain {
     pub fn submit_transaction(
         &mut self,
         transaction: Transaction,
-    ) -> Result<Hash, TransactionRefusal> {
+    ) -> Result<Hash, TransactionRejection> {
         self.check_nonce(&transaction)?;
         self.check_transaction(&transaction)?;
         let hash = transaction.hash;
-        self.add_waiting(Arc::new(transaction));
+        self.add_to_mempool(Arc::new(transaction));
         Ok(hash)
     }
 
     /// Adds a transaction to the mempool without validation.
-    pub(super) fn add_waiting(&mut self, transaction: Arc<Transaction>) {
+    pub(super) fn add_to_mempool(&mut self, transaction: Arc<Transaction>) {
         let first_seen_s = self.now_ms() / 1_000;
         self.transactions.insert(transaction.hash, Arc::clone(&transaction));
         self.mempool.add(Arc::clone(&transaction), first_seen_s);
-        self.tell_added_to_mempool(&transaction, first_seen_s);
-        self.tell_new_template();
+        self.emit_added_to_mempool(&transaction, first_seen_s);
+        self.emit_new_template();
     }
 
     /// Drops all pending transactions, as daemons do when they expire, and returns their number.
     pub fn drop_mempool(&mut self) -> usize {
         let count = self.mempool.len();
-        for waiting in self.mempool.iter() {
-            let hash = waiting.transaction.hash;
+        for pending in self.mempool.iter() {
+            let hash = pending.transaction.hash;
             if !self.blocks_of_transaction.contains_key(&hash) {
                 self.transactions.remove(&hash);
             }
         }
         self.mempool.clear();
-        self.tell_new_template();
+        self.emit_new_template();
         count
     }
 
-    fn check_nonce(&self, transaction: &Transaction) -> Result<(), TransactionRefusal> {
+    fn check_nonce(&self, transaction: &Transaction) -> Result<(), TransactionRejection> {
         let (hash, draft) = (transaction.hash, &transaction.draft);
         if self.executed_in.contains_key(&hash) {
-            return Err(TransactionRefusal::AlreadyInBlockchain(hash));
+            return Err(TransactionRejection::AlreadyInBlockchain(hash));
         }
         if self.mempool.get(&hash).is_some() {
-            return Err(TransactionRefusal::AlreadyInMempool(hash));
+            return Err(TransactionRejection::AlreadyInMempool(hash));
         }
-        let Some(waiting) = self.mempool.of_account(&draft.source) else {
+        let Some(pending) = self.mempool.for_account(&draft.source) else {
             let expected = self.accounts.next_nonce(&draft.source);
             return if draft.nonce == expected {
                 Ok(())
             } else {
-                Err(TransactionRefusal::InvalidNonce { hash, actual: draft.nonce, expected })
+                Err(TransactionRejection::InvalidNonce { hash, actual: draft.nonce, expected })
             };
         };
-        if waiting.contains_key(&draft.nonce) {
-            return Err(TransactionRefusal::NonceAlreadyUsed(draft.nonce));
+        if pending.contains_key(&draft.nonce) {
+            return Err(TransactionRejection::NonceAlreadyUsed(draft.nonce));
         }
-        let minimum = waiting.keys().next().copied().unwrap_or(0);
-        let maximum = waiting.keys().next_back().copied().unwrap_or(0);
+        let minimum = pending.keys().next().copied().unwrap_or(0);
+        let maximum = pending.keys().next_back().copied().unwrap_or(0);
         if draft.nonce < minimum || draft.nonce > maximum + 1 {
-            return Err(TransactionRefusal::NonceOutsideMempool {
+            return Err(TransactionRejection::NonceOutsideMempool {
                 nonce: draft.nonce,
                 minimum,
                 maximum,
@@ -157,12 +150,12 @@ impl Chain {
         Ok(())
     }
 
-    fn check_transaction(&self, transaction: &Transaction) -> Result<(), TransactionRefusal> {
+    fn check_transaction(&self, transaction: &Transaction) -> Result<(), TransactionRejection> {
         let draft = &transaction.draft;
         let pays_itself = draft.payments.iter().any(|payment| payment.destination == draft.source);
         let is_over_limit = draft.fee_atomic > draft.fee_limit_atomic;
         if draft.payments.is_empty() || pays_itself || is_over_limit {
-            return Err(TransactionRefusal::InvalidFormat);
+            return Err(TransactionRejection::InvalidFormat);
         }
         self.check_reference(transaction)?;
         // Admission ignores congestion. A transaction that pays less than the current base fee
@@ -170,34 +163,34 @@ impl Chain {
         let expected_atomic = self.minimum_fee_atomic(transaction, fees::FEE_PER_KIB_ATOMIC);
         if draft.fee_limit_atomic < expected_atomic {
             let actual_atomic = draft.fee_atomic;
-            return Err(TransactionRefusal::InvalidFee { expected_atomic, actual_atomic });
+            return Err(TransactionRejection::InvalidFee { expected_atomic, actual_atomic });
         }
         if !transaction.signature_is_valid() {
-            return Err(TransactionRefusal::InvalidSignature);
+            return Err(TransactionRejection::InvalidSignature);
         }
         if self.available_atomic(&draft.source) < draft.reserved_atomic() {
-            return Err(TransactionRefusal::InvalidProof);
+            return Err(TransactionRejection::InvalidProof);
         }
         Ok(())
     }
 
     /// Rejects a reference above the stable height if the sender mined a block in between.
-    fn check_reference(&self, transaction: &Transaction) -> Result<(), TransactionRefusal> {
+    fn check_reference(&self, transaction: &Transaction) -> Result<(), TransactionRejection> {
         let reference = transaction.draft.reference_topoheight;
-        let Some(placed) = self.placed(reference) else {
-            return Err(TransactionRefusal::InvalidReferenceTopoheight(
+        let Some(ordered) = self.ordered(reference) else {
+            return Err(TransactionRejection::InvalidReferenceTopoheight(
                 reference,
                 self.topoheight(),
             ));
         };
-        let (height, stable_height) = (self.height_of(&placed.hash), self.stable_height());
+        let (height, stable_height) = (self.height_of(&ordered.hash), self.stable_height());
         let has_mined = |topoheight: u64| {
-            self.placed(topoheight)
-                .and_then(|placed| self.block(&placed.hash))
+            self.ordered(topoheight)
+                .and_then(|ordered| self.block(&ordered.hash))
                 .is_some_and(|block| block.header.miner_key == transaction.draft.source)
         };
         if height > stable_height && (self.stable_topoheight + 1..=reference).any(has_mined) {
-            return Err(TransactionRefusal::InvalidReferenceHeight { height, stable_height });
+            return Err(TransactionRejection::InvalidReferenceHeight { height, stable_height });
         }
         Ok(())
     }
@@ -215,6 +208,6 @@ impl Chain {
 }
 
 /// Formats an amount as in the daemon's error messages.
-fn coins(amount_atomic: u64) -> String {
+fn format_coins(amount_atomic: u64) -> String {
     format!("{}.{:08}", amount_atomic / 100_000_000, amount_atomic % 100_000_000)
 }

@@ -22,7 +22,7 @@ pub struct SavedChain {
     tips: Vec<Hash>,
     abandoned: Vec<Hash>,
     transactions: Vec<String>,
-    mempool: Vec<SavedWaiting>,
+    mempool: Vec<SavedMempoolEntry>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -38,17 +38,17 @@ struct SavedBlock {
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct SavedWaiting {
+struct SavedMempoolEntry {
     hash: Hash,
     first_seen_s: u64,
 }
 
 /// The reason why a saved chain cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum SavedError {
+pub enum RestoreError {
     /// The chain was saved with another network or algorithm.
     #[error("it contains a chain for {saved}, but {wanted} is configured")]
-    OtherNetwork {
+    NetworkMismatch {
         /// Network and algorithm in the file.
         saved: String,
         /// The configured network and algorithm.
@@ -85,16 +85,16 @@ impl Chain {
         let mempool = self
             .mempool
             .iter()
-            .map(|waiting| SavedWaiting {
-                hash: waiting.transaction.hash,
-                first_seen_s: waiting.first_seen_s,
+            .map(|pending| SavedMempoolEntry {
+                hash: pending.transaction.hash,
+                first_seen_s: pending.first_seen_s,
             })
             .collect();
         SavedChain {
             network: self.rules.network.to_string(),
             algorithm: self.rules.algorithm.to_string(),
             blocks,
-            order: self.order.iter().map(|placed| placed.hash).collect(),
+            order: self.order.iter().map(|ordered| ordered.hash).collect(),
             tips: self.tips.clone(),
             abandoned: self.abandoned.iter().copied().collect(),
             transactions: self
@@ -111,12 +111,12 @@ impl Chain {
     /// # Errors
     ///
     /// Fails if it is incomplete or belongs to another network.
-    pub fn restore(rules: Rules, seed: u64, saved: &SavedChain) -> Result<Self, SavedError> {
+    pub fn restore(rules: Rules, seed: u64, saved: &SavedChain) -> Result<Self, RestoreError> {
         check_network(&rules, saved)?;
         let mut chain = Self::empty(rules, seed);
         for (index, saved_block) in saved.blocks.iter().enumerate() {
             let (header, difficulty, cumulative) =
-                saved_block.read().ok_or(SavedError::Block(index))?;
+                saved_block.read().ok_or(RestoreError::Block(index))?;
             let hash = chain.insert(header, difficulty, cumulative);
             if let Some(block) = chain.blocks.get_mut(&hash) {
                 block.fee_per_kib_atomic =
@@ -128,46 +128,46 @@ impl Chain {
             let transaction = hex::decode(text)
                 .ok()
                 .and_then(|bytes| Transaction::decode(&bytes).ok())
-                .ok_or(SavedError::Transaction(index))?;
+                .ok_or(RestoreError::Transaction(index))?;
             chain.transactions.insert(transaction.hash, Arc::new(transaction));
         }
         chain.check_references(saved)?;
         for hash in &saved.order {
-            chain.place(*hash);
+            chain.execute_block(*hash);
         }
         chain.tips.clone_from(&saved.tips);
         chain.abandoned = saved.abandoned.iter().copied().collect();
-        chain.restore_waiting(saved);
+        chain.restore_mempool(saved);
         chain.update_stable();
         chain.events.clear();
         Ok(chain)
     }
 
-    fn check_references(&self, saved: &SavedChain) -> Result<(), SavedError> {
+    fn check_references(&self, saved: &SavedChain) -> Result<(), RestoreError> {
         if saved.order.is_empty() || saved.tips.is_empty() {
-            return Err(SavedError::Empty);
+            return Err(RestoreError::Empty);
         }
         let tips = self.blocks.values().flat_map(|block| &block.header.tips);
         let mut blocks = saved.order.iter().chain(&saved.tips).chain(tips);
         if let Some(missing) = blocks.find(|hash| !self.blocks.contains_key(*hash)) {
-            return Err(SavedError::Missing(*missing));
+            return Err(RestoreError::Missing(*missing));
         }
         let carried = self.blocks.values().flat_map(|block| &block.header.transactions);
-        let waiting = saved.mempool.iter().map(|waiting| &waiting.hash);
-        match carried.chain(waiting).find(|hash| !self.transactions.contains_key(*hash)) {
-            Some(missing) => Err(SavedError::Missing(*missing)),
+        let pending = saved.mempool.iter().map(|pending| &pending.hash);
+        match carried.chain(pending).find(|hash| !self.transactions.contains_key(*hash)) {
+            Some(missing) => Err(RestoreError::Missing(*missing)),
             None => Ok(()),
         }
     }
 
-    fn restore_waiting(&mut self, saved: &SavedChain) {
-        for waiting in &saved.mempool {
-            if let Some(transaction) = self.transactions.get(&waiting.hash) {
-                self.mempool.add(transaction.clone(), waiting.first_seen_s);
+    fn restore_mempool(&mut self, saved: &SavedChain) {
+        for pending in &saved.mempool {
+            if let Some(transaction) = self.transactions.get(&pending.hash) {
+                self.mempool.add(transaction.clone(), pending.first_seen_s);
             }
         }
-        let waiting = &self.mempool;
-        for hash in self.transactions.keys().filter(|hash| waiting.get(hash).is_none()) {
+        let pending = &self.mempool;
+        for hash in self.transactions.keys().filter(|hash| pending.get(hash).is_none()) {
             // A transaction whose block was removed stays known, with an empty list of blocks.
             self.blocks_of_transaction.entry(*hash).or_default();
         }
@@ -181,8 +181,8 @@ impl SavedBlock {
     }
 }
 
-fn check_network(rules: &Rules, saved: &SavedChain) -> Result<(), SavedError> {
+fn check_network(rules: &Rules, saved: &SavedChain) -> Result<(), RestoreError> {
     let wanted = format!("{} with {}", rules.network, rules.algorithm);
     let saved = format!("{} with {}", saved.network, saved.algorithm);
-    if saved == wanted { Ok(()) } else { Err(SavedError::OtherNetwork { saved, wanted }) }
+    if saved == wanted { Ok(()) } else { Err(RestoreError::NetworkMismatch { saved, wanted }) }
 }

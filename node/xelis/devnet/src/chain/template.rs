@@ -58,9 +58,9 @@ impl Chain {
     pub fn next_work(&mut self, miner_key: [u8; 32]) -> Work {
         let tips = self.mergeable_tips();
         let transactions =
-            if self.execution_is_stalled { Vec::new() } else { self.transactions_to_carry() };
+            if self.execution_is_stalled { Vec::new() } else { self.select_transactions() };
         let mut work = self.work_on(tips, transactions, miner_key);
-        if std::mem::replace(&mut self.has_given_template, true) {
+        if std::mem::replace(&mut self.has_served_template, true) {
             work.header.timestamp_ms = self.now_ms();
         }
         work
@@ -127,8 +127,8 @@ impl Chain {
     pub fn average_block_time_ms(&self) -> u64 {
         let count = self.topoheight().min(50);
         let timestamp_ms = |topoheight: u64| {
-            self.placed(topoheight)
-                .and_then(|placed| self.block(&placed.hash))
+            self.ordered(topoheight)
+                .and_then(|ordered| self.block(&ordered.hash))
                 .map_or(0, |block| block.header.timestamp_ms)
         };
         let elapsed_ms =
@@ -163,17 +163,16 @@ impl Chain {
         tips
     }
 
-    fn transactions_to_carry(&self) -> Vec<Hash> {
-        let mut carried = Vec::new();
+    fn select_transactions(&self) -> Vec<Hash> {
+        let mut selected = Vec::new();
         let mut bytes = 0;
         let mut expected: Option<([u8; 32], u64)> = None;
         let per_kib_atomic = self.next_base_fee_atomic();
-        for waiting in self.mempool.iter() {
-            let draft = &waiting.transaction.draft;
+        for entry in self.mempool.iter() {
+            let draft = &entry.transaction.draft;
             // Skip a transaction that cannot pay the base fee. This also excludes the account's
             // later nonces.
-            if self.minimum_fee_atomic(&waiting.transaction, per_kib_atomic)
-                > draft.fee_limit_atomic
+            if self.minimum_fee_atomic(&entry.transaction, per_kib_atomic) > draft.fee_limit_atomic
             {
                 continue;
             }
@@ -181,13 +180,13 @@ impl Chain {
                 Some((source, next)) if source == draft.source => next,
                 _ => self.accounts.next_nonce(&draft.source),
             };
-            bytes += waiting.transaction.bytes.len();
+            bytes += entry.transaction.bytes.len();
             if draft.nonce == next && bytes <= BLOCK_TRANSACTION_BYTES {
-                carried.push(waiting.transaction.hash);
+                selected.push(entry.transaction.hash);
                 expected = Some((draft.source, next + 1));
             }
         }
-        carried
+        selected
     }
 
     fn retargeted(&self, tips: &[Hash], start: u128) -> u128 {
@@ -213,10 +212,10 @@ impl Chain {
         if count == 0 {
             return best.difficulty;
         }
-        let wanted =
+        let target =
             work.saturating_mul(self.rules.block_time_ms.into()) / u128::from(elapsed_ms.max(1));
         let step = (best.difficulty / 10).max(1);
-        wanted.clamp(best.difficulty - step.min(best.difficulty - 1), best.difficulty + step)
+        target.clamp(best.difficulty - step.min(best.difficulty - 1), best.difficulty + step)
     }
 }
 

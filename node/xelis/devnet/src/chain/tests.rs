@@ -47,21 +47,21 @@ fn pay(chain: &mut Chain, from: u8, to: u8, nonce: u64) -> Transaction {
         fee_atomic: 125_000,
         fee_limit_atomic: 125_000,
         nonce,
-        reference_hash: chain.placed(reference_topoheight).unwrap().hash,
+        reference_hash: chain.ordered(reference_topoheight).unwrap().hash,
         reference_topoheight,
     };
     Transaction::build(draft, chain.random())
 }
 
 #[test]
-fn straight_chain_is_stable_24_heights_down() {
+fn linear_chain_is_stable_at_depth_24() {
     let mut chain = chain(24);
     produce(&mut chain, 23, 1);
     assert_eq!((chain.height(), chain.stable_height()), (23, 0));
     produce(&mut chain, 21, 1);
     assert_eq!((chain.topoheight(), chain.stable_topoheight()), (44, 20));
-    assert_eq!(chain.block_type(&chain.placed(20).unwrap().hash), "Sync");
-    assert_eq!(chain.block_type(&chain.placed(21).unwrap().hash), "Normal");
+    assert_eq!(chain.block_type(&chain.ordered(20).unwrap().hash), "Sync");
+    assert_eq!(chain.block_type(&chain.ordered(21).unwrap().hash), "Normal");
     assert_consistent(&chain);
 }
 
@@ -69,8 +69,8 @@ fn straight_chain_is_stable_24_heights_down() {
 fn competing_blocks_are_unordered_until_merged() {
     let mut chain = chain(24);
     produce(&mut chain, 5, 1);
-    chain.produce_beside_top(key(2)).unwrap();
-    chain.produce_beside_top(key(3)).unwrap();
+    chain.produce_sibling_of_top(key(2)).unwrap();
+    chain.produce_sibling_of_top(key(3)).unwrap();
     let at_height = chain.blocks_at_height(5).to_vec();
     let types = |chain: &Chain| {
         let mut types: Vec<&str> = at_height.iter().map(|hash| chain.block_type(hash)).collect();
@@ -93,11 +93,11 @@ fn reorder_moves_blocks_and_their_rewards() {
     let mut chain = chain(24);
     let old = produce(&mut chain, 10, 1)[8];
     let before = chain.topoheight_of(&old).unwrap();
-    let reward = chain.placed(before).unwrap().reward;
+    let reward = chain.ordered(before).unwrap().reward;
     chain.reorder(3, key(2)).unwrap();
     let after = chain.topoheight_of(&old).unwrap();
     assert!(after > before);
-    assert!(chain.placed(after).unwrap().reward.miner_atomic < reward.miner_atomic);
+    assert!(chain.ordered(after).unwrap().reward.miner_atomic < reward.miner_atomic);
     assert_consistent(&chain);
 }
 
@@ -112,13 +112,13 @@ fn orphaned_block_never_returns() {
     assert_eq!(chain.block_type(&victim), "Orphaned");
     assert!(chain.block(&victim).unwrap().header.height < chain.stable_height());
     assert_consistent(&chain);
-    let stable = chain.placed(3).unwrap().hash;
+    let stable = chain.ordered(3).unwrap().hash;
     assert_eq!(chain.orphan(stable, key(2)), Err(ManipulationError::Stable(stable)));
 }
 
 #[test]
 fn late_block_is_merged_only_when_near() {
-    for (late, wanted) in [(3, "Side"), (12, "Orphaned")] {
+    for (late, expected) in [(3, "Side"), (12, "Orphaned")] {
         let mut chain = chain(24);
         produce(&mut chain, 5, 1);
         let work = chain.next_work(key(2));
@@ -126,44 +126,44 @@ fn late_block_is_merged_only_when_near() {
         let hash = chain.add_block(work.header.clone(), Proof::Waived).unwrap();
         assert_eq!(chain.block_type(&hash), "Orphaned");
         produce(&mut chain, 1, 1);
-        assert_eq!(chain.block_type(&hash), wanted, "{late} heights late");
+        assert_eq!(chain.block_type(&hash), expected, "{late} heights late");
         produce(&mut chain, 60, 1);
-        assert_eq!(chain.block_type(&hash), wanted, "{late} heights late, stable");
+        assert_eq!(chain.block_type(&hash), expected, "{late} heights late, stable");
         let again = chain.add_block(work.header, Proof::Waived);
-        assert_eq!(again, Err(BlockRefusal::AlreadyInChain));
+        assert_eq!(again, Err(BlockRejection::AlreadyInChain));
         assert_consistent(&chain);
     }
 }
 
 #[test]
-fn block_that_breaks_a_rule_is_refused() {
+fn invalid_block_is_rejected() {
     let mut chain = chain(4);
     produce(&mut chain, 3, 1);
     let old = chain.next_work(key(1));
     produce(&mut chain, 10, 1);
-    let refusal = chain.add_block(old.header, Proof::Waived).unwrap_err();
-    assert_eq!(refusal.kind(), "INVALID_BLOCK_HEIGHT_STABLE_HEIGHT");
+    let rejection = chain.add_block(old.header, Proof::Waived).unwrap_err();
+    assert_eq!(rejection.kind(), "INVALID_BLOCK_HEIGHT_STABLE_HEIGHT");
 
     let good = chain.next_work(key(1)).header;
-    let mut refused = |kind: &str, change: fn(&mut BlockHeader)| {
+    let mut assert_rejected = |kind: &str, change: fn(&mut BlockHeader)| {
         let mut header = good.clone();
         change(&mut header);
         let added = chain.add_block(header, Proof::Hash([0xff; 32]));
         assert_eq!(added.unwrap_err().kind(), kind);
     };
-    refused("INVALID_DIFFICULTY", |_| {});
-    refused("TIMESTAMP_IS_IN_FUTURE", |it| it.timestamp_ms += 600_000);
-    refused("TIMESTAMP_IS_LESS_THAN_PARENT", |it| it.timestamp_ms = 1);
-    refused("INVALID_BLOCK_HEIGHT", |it| it.height += 1);
-    refused("INVALID_BLOCK_VERSION", |it| it.version = 1);
-    refused("INVALID_TIPS_COUNT", |it| it.tips.clear());
-    refused("INVALID_TIPS_NOT_FOUND", |it| it.tips = vec![Hash([1; 32])]);
-    refused("TX_NOT_FOUND", |it| it.transactions = vec![Hash([1; 32])]);
-    refused("INVALID_PUBLIC_KEY", |it| it.miner_key = [0; 32]);
+    assert_rejected("INVALID_DIFFICULTY", |_| {});
+    assert_rejected("TIMESTAMP_IS_IN_FUTURE", |it| it.timestamp_ms += 600_000);
+    assert_rejected("TIMESTAMP_IS_LESS_THAN_PARENT", |it| it.timestamp_ms = 1);
+    assert_rejected("INVALID_BLOCK_HEIGHT", |it| it.height += 1);
+    assert_rejected("INVALID_BLOCK_VERSION", |it| it.version = 1);
+    assert_rejected("INVALID_TIPS_COUNT", |it| it.tips.clear());
+    assert_rejected("INVALID_TIPS_NOT_FOUND", |it| it.tips = vec![Hash([1; 32])]);
+    assert_rejected("TX_NOT_FOUND", |it| it.transactions = vec![Hash([1; 32])]);
+    assert_rejected("INVALID_PUBLIC_KEY", |it| it.miner_key = [0; 32]);
 }
 
 #[test]
-fn transaction_answers_follow_the_table() {
+fn transaction_submission_returns_expected_error_kinds() {
     let mut chain = chain(4);
     produce(&mut chain, 10, 1);
     let (first, rival) = (pay(&mut chain, 1, 2, 0), pay(&mut chain, 1, 3, 0));
@@ -171,7 +171,7 @@ fn transaction_answers_follow_the_table() {
     let kind = |chain: &mut Chain, transaction: &Transaction| {
         chain
             .submit_transaction(transaction.clone())
-            .map_or_else(|refusal| refusal.kind(), |_| "true")
+            .map_or_else(|rejection| rejection.kind(), |_| "true")
     };
     assert_eq!(kind(&mut chain, &next), "INVALID_NONCE");
     assert_eq!(kind(&mut chain, &first), "true");
@@ -185,7 +185,7 @@ fn transaction_answers_follow_the_table() {
     assert_eq!(chain.executor_of(&first.hash), Some(block));
     assert_eq!(chain.executed_count(), 2);
     let topoheight = chain.topoheight_of(&block).unwrap();
-    assert_eq!(chain.placed(topoheight).unwrap().fees_atomic, 250_000);
+    assert_eq!(chain.ordered(topoheight).unwrap().fees_atomic, 250_000);
     assert_consistent(&chain);
 }
 
@@ -210,7 +210,7 @@ fn competing_transactions_of_one_nonce_execute_once() {
 }
 
 #[test]
-fn rewind_unexecutes_and_the_same_bytes_execute_again() {
+fn rewound_transaction_can_be_resubmitted() {
     let mut chain = chain(24);
     produce(&mut chain, 70, 1);
     let payout = pay(&mut chain, 1, 2, 0);
@@ -222,8 +222,8 @@ fn rewind_unexecutes_and_the_same_bytes_execute_again() {
     let shown = chain.transaction_json(&payout.hash).unwrap();
     assert_eq!(shown["blocks"], serde_json::json!([]));
     assert_eq!(shown["in_mempool"], false);
-    let refusal = chain.submit_transaction(payout.clone()).unwrap_err();
-    assert_eq!(refusal.kind(), "INVALID_REFERENCE_BLOCK_HEIGHT");
+    let rejection = chain.submit_transaction(payout.clone()).unwrap_err();
+    assert_eq!(rejection.kind(), "INVALID_REFERENCE_BLOCK_HEIGHT");
     produce(&mut chain, 1, 1);
     chain.submit_transaction(payout.clone()).unwrap();
     produce(&mut chain, 1, 1);
@@ -255,7 +255,7 @@ fn random_histories_stay_consistent() {
         for _ in 0..150 {
             let miner = random.random_range(1..4);
             match random.random_range(0..10) {
-                0 => drop(chain.produce_beside_top(key(miner))),
+                0 => drop(chain.produce_sibling_of_top(key(miner))),
                 1 => drop(chain.reorder(random.random_range(1..4), key(miner))),
                 2 => drop(chain.orphan(chain.top_hash(), key(miner))),
                 3 => drop(chain.rewind(random.random_range(1..4), random.random())),
@@ -278,7 +278,7 @@ fn random_histories_stay_consistent() {
 }
 
 #[test]
-fn reorder_returns_transactions_to_the_mempool_or_forgets_them() {
+fn reorder_returns_transactions_to_mempool_or_drops_them() {
     for returns in [true, false] {
         let mut chain = chain(24);
         chain.rules.returns_to_mempool = returns;

@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use super::{Chain, mempool::Waiting};
+use super::{Chain, mempool::MempoolEntry};
 use crate::transaction::Transaction;
 
 /// The part of one daemon's mempool that the network does not have.
 #[derive(Debug, Default)]
-pub struct Unannounced(Vec<Waiting>);
+pub struct Unannounced(Vec<MempoolEntry>);
 
 impl Chain {
     /// Returns all executed transactions.
@@ -23,12 +23,12 @@ impl Chain {
 
     /// Adds to `unannounced` the transactions that a daemon executed on its own branch and this
     /// chain did not.
-    pub fn keep_undone(&self, executed: Vec<Arc<Transaction>>, unannounced: &mut Unannounced) {
+    pub fn keep_reverted(&self, executed: Vec<Arc<Transaction>>, unannounced: &mut Unannounced) {
         let first_seen_s = self.now_ms() / 1_000;
         let returned = executed
             .into_iter()
             .filter(|transaction| self.rules.returns_to_mempool && self.has_free_nonce(transaction))
-            .map(|transaction| Waiting { transaction, first_seen_s });
+            .map(|transaction| MempoolEntry { transaction, first_seen_s });
         unannounced.0.extend(returned);
     }
 
@@ -39,13 +39,13 @@ impl Chain {
         action: impl FnOnce(&mut Self) -> T,
     ) -> T {
         let own = &mut unannounced.0;
-        own.retain(|waiting| self.has_free_nonce(&waiting.transaction));
-        for waiting in own.iter() {
-            let transaction = Arc::clone(&waiting.transaction);
-            self.mempool.add(transaction, waiting.first_seen_s);
+        own.retain(|entry| self.has_free_nonce(&entry.transaction));
+        for entry in own.iter() {
+            let transaction = Arc::clone(&entry.transaction);
+            self.mempool.add(transaction, entry.first_seen_s);
         }
         let result = action(self);
-        own.retain(|waiting| self.mempool.remove(&waiting.transaction.hash).is_some());
+        own.retain(|entry| self.mempool.remove(&entry.transaction.hash).is_some());
         result
     }
 

@@ -53,11 +53,11 @@ impl Control {
 
     /// Sets the minimum base fee per KiB, regardless of block size. A transaction whose fee and fee
     /// limit are both below the base fee stays in the mempool.
-    pub fn ask_fee(&self, per_kib_atomic: u64) {
+    pub fn set_min_base_fee(&self, per_kib_atomic: u64) {
         let per_kib_atomic = per_kib_atomic.max(FEE_PER_KIB_ATOMIC);
         self.chain(|chain| {
             chain.rules.fee_per_kib_atomic = per_kib_atomic;
-            chain.tell_new_template();
+            chain.emit_new_template();
         });
     }
 

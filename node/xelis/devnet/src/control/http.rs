@@ -53,7 +53,7 @@ enum CallError {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Produce {
+struct ProduceParams {
     #[serde(default = "one")]
     count: u64,
     #[serde(default)]
@@ -68,7 +68,7 @@ struct Produce {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Rewind {
+struct RewindParams {
     count: u64,
     #[serde(default)]
     return_to_mempool: bool,
@@ -82,14 +82,14 @@ struct ByHash {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Reorder {
+struct ReorderParams {
     #[serde(default = "one")]
     depth: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Switch {
+struct SwitchParams {
     #[serde(default)]
     daemon: usize,
     #[serde(default)]
@@ -100,14 +100,14 @@ struct Switch {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Spend {
+struct SpendParams {
     #[serde(default = "one")]
     amount_atomic: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct AutoMine {
+struct AutoMineParams {
     every_ms: Option<u64>,
     #[serde(default)]
     ahead_ms: u64,
@@ -117,7 +117,7 @@ struct AutoMine {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Speak {
+struct DialectParams {
     dialect: Dialect,
     #[serde(default)]
     daemon: Option<usize>,
@@ -125,7 +125,7 @@ struct Speak {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Peers {
+struct PeersParams {
     #[serde(default)]
     daemon: usize,
     count: u64,
@@ -133,13 +133,13 @@ struct Peers {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Ask {
+struct BaseFeeParams {
     per_kib_atomic: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Traffic {
+struct TrafficParams {
     #[serde(default)]
     once_bytes: u64,
     #[serde(default)]
@@ -148,20 +148,20 @@ struct Traffic {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Call {
+struct ContractCallParams {
     gas_atomic: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Lose {
+struct LoseEventsParams {
     #[serde(default = "one")]
     changes: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Nothing {}
+struct NoParams {}
 
 fn one() -> u64 {
     1
@@ -179,8 +179,8 @@ async fn state(State(control): State<Control>) -> Json<NetworkState> {
 }
 
 async fn call(State(control): State<Control>, Path(call): Path<String>, body: Bytes) -> Response {
-    match carry_out(&control, &call, &body).await {
-        Ok(answer) => Json(answer).into_response(),
+    match dispatch(&control, &call, &body).await {
+        Ok(result) => Json(result).into_response(),
         Err(error) => {
             let mut text = error.to_string();
             let mut source = error.source();
@@ -193,72 +193,80 @@ async fn call(State(control): State<Control>, Path(call): Path<String>, body: By
     }
 }
 
-async fn carry_out(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
+async fn dispatch(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
     match call {
         "produce_blocks" => {
-            let params: Produce = read(body)?;
+            let params: ProduceParams = parse_params(body)?;
             let miner = params.miner.as_deref();
             let (count, daemon) = (params.count, params.daemon);
             let hashes = control.produce(count, miner, params.empty, params.ahead_ms, daemon)?;
             Ok(json!({ "hashes": hashes }))
         }
         "side_block" => {
-            let params: Produce = read(body)?;
+            let params: ProduceParams = parse_params(body)?;
             Ok(json!({ "hash": control.produce_side_block(params.miner.as_deref())? }))
         }
         "rewind" => {
-            let params: Rewind = read(body)?;
+            let params: RewindParams = parse_params(body)?;
             control.rewind(params.count, params.return_to_mempool)?;
             Ok(json!({ "topoheight": control.state().topoheight }))
         }
-        "orphan" => Ok(json!({ "hashes": control.orphan(read::<ByHash>(body)?.hash)? })),
-        "reorder" => Ok(json!({ "hashes": control.reorder(read::<Reorder>(body)?.depth)? })),
+        "orphan" => Ok(json!({ "hashes": control.orphan(parse_params::<ByHash>(body)?.hash)? })),
+        "reorder" => {
+            Ok(json!({ "hashes": control.reorder(parse_params::<ReorderParams>(body)?.depth)? }))
+        }
         "foreign_spend" => {
-            let params: Spend = read(body)?;
+            let params: SpendParams = parse_params(body)?;
             Ok(json!({ "hash": control.foreign_spend(params.amount_atomic)? }))
         }
         "call_contract" => {
-            let params: Call = read(body)?;
+            let params: ContractCallParams = parse_params(body)?;
             Ok(json!({ "hash": control.call_contract(params.gas_atomic)? }))
         }
         "send_blob" => {
-            read::<Nothing>(body)?;
+            parse_params::<NoParams>(body)?;
             Ok(json!({ "hash": control.send_blob()? }))
         }
-        _ => change(control, call, body).await,
+        _ => dispatch_condition(control, call, body).await,
     }
 }
 
 /// Handles the calls that set network conditions.
-async fn change(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
+async fn dispatch_condition(
+    control: &Control,
+    call: &str,
+    body: &[u8],
+) -> Result<Value, CallError> {
     match call {
         "dialect" => {
-            let params: Speak = read(body)?;
+            let params: DialectParams = parse_params(body)?;
             control.set_dialect(params.daemon, params.dialect)?;
         }
         "peers" => {
-            let params: Peers = read(body)?;
+            let params: PeersParams = parse_params(body)?;
             control.set_peers(params.daemon, params.count).await?;
         }
         "traffic" => {
-            let params: Traffic = read(body)?;
+            let params: TrafficParams = parse_params(body)?;
             control.set_traffic(params.once_bytes, params.random_bytes_max);
         }
-        "blocks_ask" => control.ask_fee(read::<Ask>(body)?.per_kib_atomic),
-        "lose_events" => control.lose_events(read::<Lose>(body)?.changes),
-        _ => return switch(control, call, body).await,
+        "blocks_ask" => {
+            control.set_min_base_fee(parse_params::<BaseFeeParams>(body)?.per_kib_atomic)
+        }
+        "lose_events" => control.lose_events(parse_params::<LoseEventsParams>(body)?.changes),
+        _ => return dispatch_switch(control, call, body).await,
     }
     Ok(json!({}))
 }
 
-async fn switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
+async fn dispatch_switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, CallError> {
     match call {
         "sync" => {
-            let params: Switch = read(body)?;
+            let params: SwitchParams = parse_params(body)?;
             control.set_synced(params.daemon, params.on).await?;
         }
         "daemon" => {
-            let params: Switch = read(body)?;
+            let params: SwitchParams = parse_params(body)?;
             if params.on {
                 control.start_daemon(params.daemon).await?;
             } else {
@@ -266,7 +274,7 @@ async fn switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, Cal
             }
         }
         "wallet" => {
-            let params: Switch = read(body)?;
+            let params: SwitchParams = parse_params(body)?;
             if params.on {
                 control.start_wallet(params.wallet).await?;
             } else {
@@ -274,22 +282,22 @@ async fn switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, Cal
             }
         }
         "wallet_online" => {
-            let params: Switch = read(body)?;
+            let params: SwitchParams = parse_params(body)?;
             control.set_wallet_online(params.wallet, params.on)?;
         }
-        "stall_execution" => control.stall_execution(read::<Switch>(body)?.on),
-        "return_to_mempool" => control.return_to_mempool(read::<Switch>(body)?.on),
+        "stall_execution" => control.stall_execution(parse_params::<SwitchParams>(body)?.on),
+        "return_to_mempool" => control.return_to_mempool(parse_params::<SwitchParams>(body)?.on),
         "drop_mempool" => {
-            read::<Nothing>(body)?;
+            parse_params::<NoParams>(body)?;
             return Ok(json!({ "dropped": control.drop_mempool() }));
         }
-        "fault" => control.fault(read::<Fault>(body)?),
+        "fault" => control.fault(parse_params::<Fault>(body)?),
         "clear_faults" => {
-            read::<Nothing>(body)?;
+            parse_params::<NoParams>(body)?;
             control.clear_faults();
         }
         "auto_mine" => {
-            let params: AutoMine = read(body)?;
+            let params: AutoMineParams = parse_params(body)?;
             if let Some(difficulty) = params.difficulty {
                 control.set_difficulty(difficulty.into());
             }
@@ -301,7 +309,7 @@ async fn switch(control: &Control, call: &str, body: &[u8]) -> Result<Value, Cal
 }
 
 /// Parses a call's parameters, treating an empty body as an empty object.
-fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, CallError> {
+fn parse_params<T: DeserializeOwned>(body: &[u8]) -> Result<T, CallError> {
     let body = if body.is_empty() { b"{}" } else { body };
     serde_json::from_slice(body).map_err(CallError::Params)
 }

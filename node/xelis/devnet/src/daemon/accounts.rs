@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Called, Daemon};
+use super::{Daemon, DispatchResult};
 use crate::{
     chain::{Chain, NonceVersion},
     rpc::{Params, RpcError, read_address},
@@ -22,21 +22,26 @@ struct AtTopoheight {
 }
 
 #[derive(Deserialize)]
-struct Extract {
+struct ExtractKeyParams {
     address: String,
     #[serde(default)]
     as_hex: bool,
 }
 
 #[derive(Deserialize)]
-struct Registered {
+struct RegisteredParams {
     address: String,
     #[serde(default)]
     in_stable_height: bool,
 }
 
 impl Daemon {
-    pub(super) fn call_accounts(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+    pub(super) fn call_accounts(
+        &self,
+        chain: &mut Chain,
+        method: &str,
+        params: &Params,
+    ) -> DispatchResult {
         let key = |address: &str| read_address(address, self.network);
         let account = || key(&params.read::<ByAddress>()?.address);
         let accounts = chain.accounts();
@@ -46,7 +51,7 @@ impl Daemon {
                 json!({ "is_integrated": false, "is_valid": true })
             }
             "extract_key_from_address" => {
-                let Extract { address, as_hex } = params.read()?;
+                let ExtractKeyParams { address, as_hex } = params.read()?;
                 match as_hex {
                     true => json!({ "hex": hex::encode(key(&address)?) }),
                     false => json!({ "bytes": key(&address)? }),
@@ -54,20 +59,20 @@ impl Daemon {
             }
             "get_nonce" => {
                 let version = accounts.nonce(&account()?);
-                let mut answer = show(version, "Error while retrieving nonce")?;
-                answer["topoheight"] = json!(version.map(|version| version.topoheight));
-                answer
+                let mut response = nonce_json(version, "Error while retrieving nonce")?;
+                response["topoheight"] = json!(version.map(|version| version.topoheight));
+                response
             }
             "get_nonce_at_topoheight" => {
                 let params: AtTopoheight = params.read()?;
                 let version = accounts.nonce_at(&key(&params.address)?, params.topoheight);
-                show(version, "Error while retrieving nonce at exact topo height")?
+                nonce_json(version, "Error while retrieving nonce at exact topo height")?
             }
             "has_nonce" | "has_balance" => {
                 json!({ "exist": accounts.nonce(&account()?).is_some() })
             }
             "is_account_registered" => {
-                let params: Registered = params.read()?;
+                let params: RegisteredParams = params.read()?;
                 let at = match params.in_stable_height {
                     true => chain.stable_topoheight(),
                     false => chain.topoheight(),
@@ -80,7 +85,7 @@ impl Daemon {
     }
 }
 
-fn show(version: Option<NonceVersion>, context: &str) -> Result<Value, RpcError> {
+fn nonce_json(version: Option<NonceVersion>, context: &str) -> Result<Value, RpcError> {
     let version = version.ok_or_else(|| {
         RpcError::unspecified(format!("{context}: Data not found on disk: load data"))
     })?;
@@ -91,18 +96,18 @@ fn show(version: Option<NonceVersion>, context: &str) -> Result<Value, RpcError>
 }
 
 fn mempool_cache(chain: &Chain, key: &[u8; 32]) -> Result<Value, RpcError> {
-    let waiting = chain
+    let pending = chain
         .mempool()
-        .of_account(key)
+        .for_account(key)
         .ok_or_else(|| RpcError::unspecified("Account not found while retrieving mempool cache"))?;
     let left = chain.available_atomic(key);
     // The real balance is encrypted, so any opaque bytes will do.
-    let sealed = |part: &str| *blake3::hash(format!("{part} {left}").as_bytes()).as_bytes();
+    let ciphertext = |part: &str| *blake3::hash(format!("{part} {left}").as_bytes()).as_bytes();
     Ok(json!({
-        "balances": { NATIVE_ASSET: { "commitment": sealed("commitment"), "handle": sealed("handle") } },
-        "max": waiting.keys().next_back(),
-        "min": waiting.keys().next(),
+        "balances": { NATIVE_ASSET: { "commitment": ciphertext("commitment"), "handle": ciphertext("handle") } },
+        "max": pending.keys().next_back(),
+        "min": pending.keys().next(),
         "multisig": null,
-        "txs": waiting.values().collect::<Vec<_>>(),
+        "txs": pending.values().collect::<Vec<_>>(),
     }))
 }

@@ -35,19 +35,19 @@ pub(super) async fn connect(
     Path((address, worker)): Path<(String, String)>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
-    let refuse = |reason: String| (StatusCode::BAD_REQUEST, reason).into_response();
+    let reject = |reason: String| (StatusCode::BAD_REQUEST, reason).into_response();
     if worker.chars().count() > WORKER_LIMIT {
-        return refuse(format!("Worker name must be less or equal to {WORKER_LIMIT} chars"));
+        return reject(format!("Worker name must be less or equal to {WORKER_LIMIT} chars"));
     }
     let key = match Address::parse(&address, daemon.network) {
         Ok(address) => *address.public_key(),
         Err(AddressError::WrongNetwork { .. }) => {
             let network = daemon.network;
-            return refuse(format!(
+            return reject(format!(
                 "Address is not in same network state, should be in {network} mode"
             ));
         }
-        Err(_) => return refuse("Invalid miner address for getwork server".to_owned()),
+        Err(_) => return reject("Invalid miner address for getwork server".to_owned()),
     };
     match upgrade {
         Ok(upgrade) => upgrade.on_upgrade(move |socket| Session { daemon, socket, key }.run()),
@@ -73,7 +73,7 @@ impl Session {
         loop {
             let sent = tokio::select! {
                 message = self.socket.recv() => match message {
-                    Some(Ok(Message::Text(text))) => self.answer(&text).await,
+                    Some(Ok(Message::Text(text))) => self.handle_message(&text).await,
                     Some(Ok(Message::Close(_)) | Err(_)) | None => return,
                     Some(Ok(_)) => Some(()),
                 },
@@ -94,7 +94,7 @@ impl Session {
     }
 
     /// Responds to a submission. Other messages are ignored.
-    async fn answer(&mut self, text: &str) -> Option<()> {
+    async fn handle_message(&mut self, text: &str) -> Option<()> {
         let Ok(submission) = serde_json::from_str::<Submission>(text) else {
             return Some(());
         };
@@ -110,7 +110,7 @@ impl Session {
     async fn send_job(&mut self) -> Option<()> {
         let work = self.daemon.with_chain(|chain| chain.next_work(self.key));
         let job = json!({ "new_job": work.to_miner_json() });
-        self.daemon.remember_job(work.header.work_hash(), work.header);
+        self.daemon.cache_job(work.header.work_hash(), work.header);
         self.send(&job).await
     }
 
@@ -121,9 +121,9 @@ impl Session {
 
 impl Daemon {
     async fn submit_work(&self, text: &str) -> Result<(), String> {
-        let refuse = |reason: &str| self.dialect().word(RpcError::unspecified(reason)).message;
-        let bytes = hex::decode(text).map_err(|_| refuse("Invalid hex"))?;
-        let bytes: [u8; 112] = bytes.try_into().map_err(|_| refuse("Invalid size"))?;
+        let reject = |reason: &str| self.dialect().reword(RpcError::unspecified(reason)).message;
+        let bytes = hex::decode(text).map_err(|_| reject("Invalid hex"))?;
+        let bytes: [u8; 112] = bytes.try_into().map_err(|_| reject("Invalid size"))?;
         let work = MinerWork::from_bytes(&bytes);
         let header = self
             .jobs
@@ -131,14 +131,14 @@ impl Daemon {
             .iter()
             .find(|(work_hash, _)| work_hash.0 == work.work_hash)
             .map(|(_, header)| header.with_work(&work))
-            .ok_or_else(|| refuse("Invalid params: Job was not found in cache"))?;
+            .ok_or_else(|| reject("Invalid params: Job was not found in cache"))?;
         self.submit_header(header)
             .await
             .map(drop)
-            .map_err(|error| self.dialect().word(error).message)
+            .map_err(|error| self.dialect().reword(error).message)
     }
 
-    fn remember_job(&self, work_hash: Hash, header: raftpool_chain::BlockHeader) {
+    fn cache_job(&self, work_hash: Hash, header: raftpool_chain::BlockHeader) {
         let mut jobs = self.jobs.lock();
         if jobs.iter().any(|(known, _)| *known == work_hash) {
             return;

@@ -4,7 +4,7 @@ use raftpool_chain::{BlockHeader, MinerWork};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Called, Daemon};
+use super::{Daemon, DispatchResult};
 use crate::{
     chain::Chain,
     rpc::{Params, RpcError, read_address, read_hex},
@@ -35,7 +35,12 @@ struct RewindParams {
 }
 
 impl Daemon {
-    pub(super) fn call_mining(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+    pub(super) fn call_mining(
+        &self,
+        chain: &mut Chain,
+        method: &str,
+        params: &Params,
+    ) -> DispatchResult {
         Ok(Some(match method {
             "get_block_template" => {
                 let TemplateParams { address } = params.read()?;

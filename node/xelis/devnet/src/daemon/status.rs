@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Called, Daemon};
+use super::{Daemon, DispatchResult};
 use crate::{
     chain::Chain,
     emission::{self, DEV_FEE_CHANGE_HEIGHT, MAXIMUM_SUPPLY_ATOMIC},
@@ -10,9 +10,14 @@ use crate::{
 };
 
 impl Daemon {
-    pub(super) fn call_status(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+    pub(super) fn call_status(
+        &self,
+        chain: &mut Chain,
+        method: &str,
+        params: &Params,
+    ) -> DispatchResult {
         let fee = chain.next_base_fee_atomic();
-        let answer = match method {
+        let result = match method {
             "get_version" => json!(self.dialect().version()),
             "get_info" => self.info(chain),
             "get_height" => json!(chain.height()),
@@ -36,7 +41,7 @@ impl Daemon {
             _ => return Ok(None),
         };
         params.none()?;
-        Ok(Some(answer))
+        Ok(Some(result))
     }
 
     fn p2p_status(&self, chain: &Chain) -> Result<Value, RpcError> {
@@ -48,7 +53,7 @@ impl Daemon {
         // different one. The daemon's sync state may have changed since the lock was taken.
         let best_topoheight = if peers == 0 {
             0
-        } else if self.shared.holds(chain) {
+        } else if self.shared.owns(chain) {
             our_topoheight
         } else {
             self.shared.with(|chain| chain.topoheight()).max(our_topoheight)
@@ -137,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hash_rate_is_written_like_the_daemon_does() {
+    fn hash_rate_format_matches_daemon() {
         assert_eq!(format_hash_rate(2_000), "2.00 KH/s");
         assert_eq!(format_hash_rate(999), "999.00 H/s");
         assert_eq!(format_hash_rate(400_120_000), "400.12 MH/s");

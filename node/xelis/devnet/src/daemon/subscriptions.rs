@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::Daemon;
 use crate::{
     chain::{EVENT_NAMES, Event},
-    rpc::{Outcome, Params, RpcError, Service, process, read_request, wrap},
+    rpc::{Outcome, Params, RpcError, Service, build_response, process, read_request},
 };
 
 const PING_INTERVAL: Duration = Duration::from_secs(5);
@@ -31,13 +31,13 @@ pub(super) async fn run(daemon: Arc<Daemon>, mut socket: WebSocket) {
     let mut subscriptions = Subscriptions::default();
     let mut ping = tokio::time::interval(PING_INTERVAL);
     loop {
-        let answer = tokio::select! {
+        let respond = tokio::select! {
             message = socket.recv() => match message {
                 Some(Ok(Message::Text(text))) => {
-                    match answer(&daemon, &mut subscriptions, text.as_bytes()).await {
-                        Outcome::Answer(answer) => answer.map(text_message),
-                        Outcome::Silent => None,
-                        Outcome::Broken | Outcome::Http500 => return,
+                    match reply(&daemon, &mut subscriptions, text.as_bytes()).await {
+                        Outcome::Respond(respond) => respond.map(text_message),
+                        Outcome::Hang => None,
+                        Outcome::Disconnect | Outcome::Http500 => return,
                     }
                 }
                 Some(Ok(Message::Close(_)) | Err(_)) | None => return,
@@ -54,15 +54,15 @@ pub(super) async fn run(daemon: Arc<Daemon>, mut socket: WebSocket) {
             }
             _ = ping.tick() => Some(Message::Ping(Vec::new().into())),
         };
-        if let Some(answer) = answer
-            && socket.send(answer).await.is_err()
+        if let Some(respond) = respond
+            && socket.send(respond).await.is_err()
         {
             return;
         }
     }
 }
 
-async fn answer(daemon: &Daemon, subscriptions: &mut Subscriptions, body: &[u8]) -> Outcome {
+async fn reply(daemon: &Daemon, subscriptions: &mut Subscriptions, body: &[u8]) -> Outcome {
     if let Ok(request) = serde_json::from_slice::<Value>(body)
         && let Ok(request) = read_request(request)
     {
@@ -72,7 +72,7 @@ async fn answer(daemon: &Daemon, subscriptions: &mut Subscriptions, body: &[u8])
             _ => None,
         };
         if let Some(result) = result {
-            return Outcome::Answer(wrap(&request.id, result, daemon.dialect()));
+            return Outcome::Respond(build_response(&request.id, result, daemon.dialect()));
         }
     }
     process(daemon, body).await

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Called, Daemon};
+use super::{Daemon, DispatchResult};
 use crate::{
     chain::Chain,
     rpc::{Params, RpcError, Service, read_hash, read_hex},
@@ -46,7 +46,7 @@ impl Daemon {
         chain: &mut Chain,
         method: &str,
         params: &Params,
-    ) -> Called {
+    ) -> DispatchResult {
         Ok(Some(match method {
             "submit_transaction" => {
                 let bytes = read_hex(&params.read::<SubmitParams>()?.data)?;
@@ -54,8 +54,8 @@ impl Daemon {
                 chain.submit_transaction(transaction)?;
                 json!(true)
             }
-            "get_transaction" => show(chain, &params.read::<ByHash>()?.hash)?,
-            "get_transactions" => list(chain, &params.read::<ByHashes>()?.tx_hashes)?,
+            "get_transaction" => get_transaction(chain, &params.read::<ByHash>()?.hash)?,
+            "get_transactions" => get_transactions(chain, &params.read::<ByHashes>()?.tx_hashes)?,
             "get_transaction_executor" => self.executor(chain, &params.read::<ByHash>()?.hash)?,
             "is_tx_executed_in_block" => {
                 let params: InBlock = params.read()?;
@@ -80,7 +80,7 @@ impl Daemon {
     }
 }
 
-fn list(chain: &Chain, hashes: &[String]) -> Result<Value, RpcError> {
+fn get_transactions(chain: &Chain, hashes: &[String]) -> Result<Value, RpcError> {
     let count = hashes.len();
     if count > LIST_LIMIT {
         let message = format!("Too many requested txs: {count}, maximum is {LIST_LIMIT}");
@@ -90,7 +90,7 @@ fn list(chain: &Chain, hashes: &[String]) -> Result<Value, RpcError> {
     hashes.iter().map(shown).collect()
 }
 
-fn show(chain: &Chain, text: &str) -> Result<Value, RpcError> {
+fn get_transaction(chain: &Chain, text: &str) -> Result<Value, RpcError> {
     let hash = read_hash(text)?;
     chain.transaction_json(&hash).ok_or_else(|| {
         RpcError::unspecified(format!(
@@ -100,9 +100,9 @@ fn show(chain: &Chain, text: &str) -> Result<Value, RpcError> {
 }
 
 fn mempool(chain: &Chain, page: &Page) -> Value {
-    let waiting = chain.mempool().iter();
-    let shown = waiting.skip(page.skip.unwrap_or(0)).take(page.maximum.unwrap_or(usize::MAX));
+    let pending = chain.mempool().iter();
+    let shown = pending.skip(page.skip.unwrap_or(0)).take(page.maximum.unwrap_or(usize::MAX));
     let transactions: Vec<Value> =
-        shown.filter_map(|waiting| chain.transaction_json(&waiting.transaction.hash)).collect();
+        shown.filter_map(|pending| chain.transaction_json(&pending.transaction.hash)).collect();
     json!({ "total": chain.mempool().len(), "transactions": transactions })
 }

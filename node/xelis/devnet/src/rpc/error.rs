@@ -5,7 +5,7 @@ use std::fmt;
 use serde_json::{Value, json};
 
 use crate::{
-    chain::{BlockRefusal, TransactionRefusal},
+    chain::{BlockRejection, TransactionRejection},
     dialect::Dialect,
 };
 
@@ -79,7 +79,7 @@ impl RpcError {
 
     /// Returns the complete response, worded for `dialect`.
     pub(crate) fn into_json(self, id: &Value, dialect: Dialect) -> Value {
-        let Self { code, kind, message } = dialect.word(self);
+        let Self { code, kind, message } = dialect.reword(self);
         json!({
             "jsonrpc": "2.0",
             "id": id,
@@ -88,14 +88,14 @@ impl RpcError {
     }
 }
 
-impl From<BlockRefusal> for RpcError {
-    fn from(refusal: BlockRefusal) -> Self {
-        Self::named(refusal.kind(), refusal)
+impl From<BlockRejection> for RpcError {
+    fn from(rejection: BlockRejection) -> Self {
+        Self::named(rejection.kind(), rejection)
     }
 }
 
-impl From<TransactionRefusal> for RpcError {
-    fn from(refusal: TransactionRefusal) -> Self {
-        Self::named(refusal.kind(), refusal)
+impl From<TransactionRejection> for RpcError {
+    fn from(rejection: TransactionRejection) -> Self {
+        Self::named(rejection.kind(), rejection)
     }
 }

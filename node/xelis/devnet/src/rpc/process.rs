@@ -12,11 +12,11 @@ const BATCH_LIMIT: usize = 20;
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Outcome {
     /// Send a response. It is `None` for calls without an ID.
-    Answer(Option<Value>),
+    Respond(Option<Value>),
     /// Close the connection.
-    Broken,
+    Disconnect,
     /// Never respond.
-    Silent,
+    Hang,
     /// Respond with HTTP status 500.
     Http500,
 }
@@ -34,42 +34,42 @@ pub(crate) struct Request {
 
 /// Executes a request or a batch of requests.
 pub(crate) async fn process<S: Service>(service: &S, body: &[u8]) -> Outcome {
-    let refuse =
-        |error: RpcError| Outcome::Answer(Some(error.into_json(&Value::Null, service.dialect())));
+    let reject =
+        |error: RpcError| Outcome::Respond(Some(error.into_json(&Value::Null, service.dialect())));
     let Ok(body) = serde_json::from_slice::<Value>(body) else {
-        return refuse(RpcError::body());
+        return reject(RpcError::body());
     };
     let Value::Array(batch) = body else {
         return match process_one(service, body).await {
-            Ok(answer) => Outcome::Answer(answer),
+            Ok(response) => Outcome::Respond(response),
             Err(fault) => fault,
         };
     };
     if batch.len() > BATCH_LIMIT {
-        return refuse(RpcError::batch_limit(BATCH_LIMIT));
+        return reject(RpcError::batch_limit(BATCH_LIMIT));
     }
-    let mut answers = Vec::with_capacity(batch.len());
+    let mut responses = Vec::with_capacity(batch.len());
     for request in batch {
         match process_one(service, request).await {
-            Ok(answer) => answers.extend(answer),
+            Ok(response) => responses.extend(response),
             Err(fault) => return fault,
         }
     }
-    Outcome::Answer(Some(Value::Array(answers)))
+    Outcome::Respond(Some(Value::Array(responses)))
 }
 
 /// Validates the structure of a request. An error includes the ID to use in the response.
 pub(crate) fn read_request(request: Value) -> Result<Request, (Value, RpcError)> {
-    let broken = || (Value::Null, RpcError::body());
+    let malformed = || (Value::Null, RpcError::body());
     let Value::Object(mut fields) = request else {
-        return Err(broken());
+        return Err(malformed());
     };
     let id = fields.remove("id").unwrap_or(Value::Null);
     if !(id.is_null() || id.is_string() || id.is_u64()) {
-        return Err(broken());
+        return Err(malformed());
     }
     match fields.get("jsonrpc").and_then(Value::as_str) {
-        None => return Err(broken()),
+        None => return Err(malformed()),
         Some("2.0") => {}
         Some(_) => return Err((id, RpcError::invalid_version())),
     }
@@ -85,11 +85,15 @@ async fn process_one<S: Service>(service: &S, request: Value) -> Result<Option<V
         Err((id, error)) => return Ok(Some(error.into_json(&id, service.dialect()))),
     };
     let result = call_with_faults(service, &request.method, request.params).await?;
-    Ok(wrap(&request.id, result, service.dialect()))
+    Ok(build_response(&request.id, result, service.dialect()))
 }
 
 /// Builds the response to a call, or returns `None` if the call had no ID.
-pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect) -> Option<Value> {
+pub(crate) fn build_response(
+    id: &Value,
+    result: Result<Value, RpcError>,
+    dialect: Dialect,
+) -> Option<Value> {
     if id.is_null() {
         return None;
     }
@@ -102,10 +106,10 @@ pub(crate) fn wrap(id: &Value, result: Result<Value, RpcError>, dialect: Dialect
 /// Executes a call, applying the matching injected fault if there is one.
 async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params) -> Reply {
     if service.drops_connection(method, &params) {
-        return Err(Outcome::Broken);
+        return Err(Outcome::Disconnect);
     }
-    let own = service.interface();
-    let Some(fault) = own.faults.strike(own.endpoint, own.index, method) else {
+    let interface = service.interface();
+    let Some(fault) = interface.faults.trigger(interface.endpoint, interface.index, method) else {
         return Ok(service.call(method, params).await);
     };
     tracing::debug!(method, kind = ?fault.kind, "injecting a requested fault");
@@ -121,14 +125,14 @@ async fn call_with_faults<S: Service>(service: &S, method: &str, params: Params)
                 None => RpcError::internal(message),
             }))
         }
-        FaultKind::AnswerLostBeforeDoing => Err(Outcome::Broken),
-        FaultKind::TimeOutBeforeDoing => Err(Outcome::Silent),
+        FaultKind::AnswerLostBeforeDoing => Err(Outcome::Disconnect),
+        FaultKind::TimeOutBeforeDoing => Err(Outcome::Hang),
         FaultKind::Http500 => Err(Outcome::Http500),
         FaultKind::AnswerLostAfterDoing | FaultKind::TimeOutAfterDoing => {
             // Execute the call, but discard its result.
             drop(service.call(method, params).await);
-            let is_silent = fault.kind == FaultKind::TimeOutAfterDoing;
-            Err(if is_silent { Outcome::Silent } else { Outcome::Broken })
+            let is_timeout = fault.kind == FaultKind::TimeOutAfterDoing;
+            Err(if is_timeout { Outcome::Hang } else { Outcome::Disconnect })
         }
     }
 }

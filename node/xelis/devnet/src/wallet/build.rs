@@ -23,7 +23,7 @@ struct BuildParams {
     fee_limit: Option<u64>,
     #[serde(default)]
     nonce: Option<u64>,
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     broadcast: bool,
     #[serde(default)]
     tx_as_hex: bool,
@@ -75,7 +75,7 @@ impl Default for FeeParams {
     }
 }
 
-fn yes() -> bool {
+fn default_true() -> bool {
     true
 }
 
@@ -109,11 +109,11 @@ impl Wallet {
             let sent = self.with_chain(|chain| chain.submit_transaction(transaction.clone()));
             sent.inspect_err(|_| self.clear_cache())?;
         }
-        let mut answer = transaction.to_json(self.network);
+        let mut response = transaction.to_json(self.network);
         if params.tx_as_hex {
-            answer["tx_as_hex"] = json!(hex::encode(&transaction.bytes));
+            response["tx_as_hex"] = json!(hex::encode(&transaction.bytes));
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// The official wallet panics in `build_transaction` when it serializes a 128-bit number.
@@ -138,11 +138,11 @@ impl Wallet {
             let message = format!("Fee limit {fee_limit_atomic} is below the fee {fee_atomic}");
             return Err(RpcError::named("INVALID_FEE_LIMIT", message));
         }
-        let cached = self.believed(chain);
+        let cached = self.current_cache(chain);
         let reference_topoheight = chain.stable_topoheight();
         let reference_hash = chain
-            .placed(reference_topoheight)
-            .map(|placed| placed.hash)
+            .ordered(reference_topoheight)
+            .map(|ordered| ordered.hash)
             .ok_or_else(|| RpcError::internal("the chain has no stable block"))?;
         let draft = Draft {
             purpose: Purpose::Transfers,
@@ -240,11 +240,11 @@ fn fee_atomic(
     let stable = chain.stable_topoheight();
     let new_accounts = chain.accounts().count_new(payments, stable);
     let size = fees::transaction_bytes(payments.len()) + extra_data_bytes(payments);
-    let asked = chain.next_base_fee_atomic();
+    let network_fee = chain.next_base_fee_atomic();
     let per_kib = match base_fee {
-        BaseFeeParams::None => asked,
+        BaseFeeParams::None => network_fee,
         BaseFeeParams::Fixed(per_kib) => *per_kib,
-        BaseFeeParams::Cap(cap) => asked.min(*cap),
+        BaseFeeParams::Cap(cap) => network_fee.min(*cap),
     };
     let plain = fees::minimum_fee_atomic(size, payments.len(), new_accounts, per_kib);
     match extra {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::Wallet;
 use crate::{
-    chain::{Chain, Placed},
+    chain::{Chain, OrderedBlock},
     rpc::{Params, RpcError, read_hash},
     transaction::{NATIVE_ASSET, Payment, Purpose, Transaction, address_text},
 };
@@ -53,8 +53,8 @@ enum Entry<'a> {
 }
 
 /// An entry with its block and topoheight.
-struct Recorded<'a> {
-    placed: &'a Placed,
+struct HistoryRecord<'a> {
+    ordered: &'a OrderedBlock,
     topoheight: u64,
     entry: Entry<'a>,
 }
@@ -73,17 +73,17 @@ impl ListParams {
 impl Wallet {
     /// Lists entries, newest first. `skip` applies before filtering by kind, and `limit` after it.
     pub(super) fn list_transactions(&self, params: Params) -> Result<Value, RpcError> {
-        let wanted: ListParams = params.read_or_default()?;
+        let query: ListParams = params.read_or_default()?;
         Ok(self.with_chain(|chain| {
-            let last = wanted.max_topoheight.unwrap_or(u64::MAX).min(chain.topoheight());
-            let first = wanted.min_topoheight.unwrap_or(0);
+            let last = query.max_topoheight.unwrap_or(u64::MAX).min(chain.topoheight());
+            let first = query.min_topoheight.unwrap_or(0);
             (first..=last)
                 .rev()
                 .flat_map(|topoheight| self.recorded(chain, topoheight))
-                .skip(wanted.skip.unwrap_or(0))
-                .filter(|recorded| wanted.accept(&recorded.entry))
-                .take(wanted.limit.unwrap_or(usize::MAX))
-                .map(|recorded| self.show(chain, &recorded))
+                .skip(query.skip.unwrap_or(0))
+                .filter(|recorded| query.accept(&recorded.entry))
+                .take(query.limit.unwrap_or(usize::MAX))
+                .map(|recorded| self.record_json(chain, &recorded))
                 .collect()
         }))
     }
@@ -101,12 +101,12 @@ impl Wallet {
             let own = chain
                 .mempool()
                 .iter()
-                .filter(|waiting| waiting.transaction.draft.source == self.key);
-            own.map(|waiting| {
+                .filter(|pending| pending.transaction.draft.source == self.key);
+            own.map(|pending| {
                 json!({
-                    "first_seen": waiting.first_seen_s,
-                    "hash": waiting.transaction.hash.to_string(),
-                    "outgoing": self.outgoing(&waiting.transaction),
+                    "first_seen": pending.first_seen_s,
+                    "hash": pending.transaction.hash.to_string(),
+                    "outgoing": self.outgoing(&pending.transaction),
                 })
             })
             .collect()
@@ -116,26 +116,26 @@ impl Wallet {
     fn entry_of(&self, chain: &Chain, hash: &Hash) -> Option<Value> {
         let block = chain.executor_of(hash)?;
         let recorded = self.recorded(chain, chain.topoheight_of(&block)?);
-        let shown = recorded.iter().map(|recorded| self.show(chain, recorded));
+        let shown = recorded.iter().map(|recorded| self.record_json(chain, recorded));
         let hash = hash.to_string();
         shown.into_iter().find(|entry| entry["hash"] == hash)
     }
 
     /// Returns the wallet's entries at `topoheight`, newest first.
-    fn recorded<'a>(&self, chain: &'a Chain, topoheight: u64) -> Vec<Recorded<'a>> {
-        let Some(placed) = chain.placed(topoheight) else {
+    fn recorded<'a>(&self, chain: &'a Chain, topoheight: u64) -> Vec<HistoryRecord<'a>> {
+        let Some(ordered) = chain.ordered(topoheight) else {
             return Vec::new();
         };
-        let executed = placed.executed.iter().rev();
+        let executed = ordered.executed.iter().rev();
         let transactions = executed.filter_map(|execution| chain.transaction(&execution.hash));
         let mut entries: Vec<Entry<'_>> =
             transactions.filter_map(|transaction| self.entry(transaction)).collect();
-        let miner = chain.block(&placed.hash).map(|block| block.header.miner_key);
+        let miner = chain.block(&ordered.hash).map(|block| block.header.miner_key);
         if miner == Some(self.key) {
             entries.push(Entry::Coinbase);
         }
-        let at_its_place = |entry| Recorded { placed, topoheight, entry };
-        entries.into_iter().map(at_its_place).collect()
+        let locate = |entry| HistoryRecord { ordered, topoheight, entry };
+        entries.into_iter().map(locate).collect()
     }
 
     fn entry<'a>(&self, transaction: &'a Transaction) -> Option<Entry<'a>> {
@@ -152,18 +152,18 @@ impl Wallet {
         }
     }
 
-    fn show(&self, chain: &Chain, recorded: &Recorded<'_>) -> Value {
-        let placed = recorded.placed;
+    fn record_json(&self, chain: &Chain, recorded: &HistoryRecord<'_>) -> Value {
+        let ordered = recorded.ordered;
         let (hash, kind, content) = match &recorded.entry {
             Entry::Coinbase => {
-                let content = json!({ "reward": placed.reward.miner_atomic });
-                (placed.hash, "coinbase", content)
+                let content = json!({ "reward": ordered.reward.miner_atomic });
+                (ordered.hash, "coinbase", content)
             }
             Entry::Outgoing(sent) => (sent.hash, "outgoing", self.outgoing(sent)),
-            Entry::Incoming(got) => (got.hash, "incoming", self.incoming(got)),
-            Entry::Blob(got) => (got.hash, "incoming_blob", self.blob(got)),
+            Entry::Incoming(received) => (received.hash, "incoming", self.incoming(received)),
+            Entry::Blob(received) => (received.hash, "incoming_blob", self.blob(received)),
         };
-        let block = chain.block(&placed.hash);
+        let block = chain.block(&ordered.hash);
         json!({
             "hash": hash.to_string(),
             "timestamp": block.map(|block| block.header.timestamp_ms),

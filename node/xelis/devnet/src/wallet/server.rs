@@ -13,19 +13,19 @@ use axum::{
 use base64::{Engine, engine::general_purpose::STANDARD};
 
 use super::Wallet;
-use crate::{net::Connection, rpc::answer_http};
+use crate::{net::Connection, rpc::handle_http};
 
 /// Maximum size of a request body.
 const BODY_LIMIT_BYTES: usize = 256 * 1_024;
 
 pub(crate) fn router(wallet: Arc<Wallet>) -> Router {
     Router::new()
-        .route("/json_rpc", post(answer))
+        .route("/json_rpc", post(handle_rpc))
         .layer(DefaultBodyLimit::max(BODY_LIMIT_BYTES))
         .with_state(wallet)
 }
 
-async fn answer(
+async fn handle_rpc(
     State(wallet): State<Arc<Wallet>>,
     ConnectInfo(connection): ConnectInfo<Connection>,
     headers: HeaderMap,
@@ -35,7 +35,7 @@ async fn answer(
         let challenge = [(header::WWW_AUTHENTICATE, "Basic realm=\"wallet\"")];
         return (StatusCode::UNAUTHORIZED, challenge).into_response();
     }
-    answer_http(&*wallet, &connection, &body).await
+    handle_http(&*wallet, &connection, &body).await
 }
 
 fn is_authorized(wallet: &Wallet, headers: &HeaderMap) -> bool {

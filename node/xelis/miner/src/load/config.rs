@@ -124,12 +124,8 @@ pub enum LoadError {
     /// A pool is not on this machine, and `is_own_pool` is not set.
     #[error("{0} is not on this machine; load testing a pool that you do not operate is an attack")]
     NotLoopback(SocketAddr),
-    #[error("{what} must be between {minimum} and {maximum}")]
-    OutOfBounds {
-        what: &'static str,
-        minimum: f64,
-        maximum: f64,
-    },
+    #[error("{name} must be between {minimum} and {maximum}")]
+    OutOfBounds { name: &'static str, minimum: f64, maximum: f64 },
     #[error("the percentages of invalid shares total {0}, which exceeds 100")]
     Mix(f64),
     /// Source addresses work only with a local IPv4 pool.
@@ -171,22 +167,22 @@ impl LoadConfig {
 
     /// Validates the configuration and returns the first error.
     pub fn check(&self) -> Result<(), LoadError> {
-        for (what, is_missing) in [
+        for (name, is_missing) in [
             ("pool", self.pools.is_empty()),
             ("address", self.addresses.is_empty()),
             ("connection", self.connections == 0),
         ] {
             if is_missing {
-                return Err(LoadError::Missing(what));
+                return Err(LoadError::Missing(name));
             }
         }
-        if let Some(away) = self.pools.iter().find(|pool| !pool.ip().is_loopback())
+        if let Some(remote) = self.pools.iter().find(|pool| !pool.ip().is_loopback())
             && !self.is_own_pool
         {
-            return Err(LoadError::NotLoopback(*away));
+            return Err(LoadError::NotLoopback(*remote));
         }
         if self.source_addresses > 0
-            && let Some(pool) = self.pools.iter().find(|pool| !takes_sources(pool))
+            && let Some(pool) = self.pools.iter().find(|pool| !supports_source_addresses(pool))
         {
             return Err(LoadError::SourceAddresses(*pool));
         }
@@ -194,25 +190,25 @@ impl LoadConfig {
     }
 
     fn check_numbers(&self) -> Result<(), LoadError> {
-        let count = |what, count: usize, minimum: usize, maximum: usize| {
-            within(what, count as f64, minimum as f64, maximum as f64)
+        let count = |name, count: usize, minimum: usize, maximum: usize| {
+            check_range(name, count as f64, minimum as f64, maximum as f64)
         };
-        let percent = |what, percent| within(what, percent, 0.0, 100.0);
+        let percent = |name, percent| check_range(name, percent, 0.0, 100.0);
         count("connections", self.connections, 1, CONNECTIONS_MAX)?;
         if let Some(rate) = self.connects_per_second {
-            within("connections per second", rate, 0.001, 1e6)?;
+            check_range("connections per second", rate, 0.001, 1e6)?;
         }
         let (connecting, sources) = (self.connecting_max, self.source_addresses);
         count("concurrent connection attempts", connecting, 1, 100_000)?;
         if let Rate::PerSecond(rate) = self.rate {
-            within("shares per second", rate, 0.001, 1e6)?;
+            check_range("shares per second", rate, 0.001, 1e6)?;
         }
         if let Rate::Hashrate(rate) = self.rate {
-            within("hashes per second", rate, 0.001, 1e12)?;
+            check_range("hashes per second", rate, 0.001, 1e12)?;
         }
         count("shares in flight", self.in_flight_max, 1, 1_024)?;
         count("workers", self.workers, 1, 1_000_000)?;
-        within("age of stale jobs", self.stale_age_jobs as f64, 1.0, 200.0)?;
+        check_range("age of stale jobs", self.stale_age_jobs as f64, 1.0, 200.0)?;
         count("source addresses", sources, 0, SOURCE_ADDRESSES_MAX)?;
         percent("percentage of stale shares", self.mix.stale)?;
         percent("percentage of duplicate shares", self.mix.duplicate)?;
@@ -233,27 +229,32 @@ impl LoadConfig {
 
     /// Returns the number of source addresses to use. With 0, the OS chooses the address.
     pub(super) fn sources(&self) -> usize {
-        let can_choose = self.pools.iter().all(takes_sources);
+        let can_choose = self.pools.iter().all(supports_source_addresses);
         match self.source_addresses {
             0 if can_choose && self.connections > CONNECTIONS_PER_SOURCE => {
                 self.connections.div_ceil(CONNECTIONS_PER_SOURCE)
             }
-            given => given,
+            configured => configured,
         }
     }
 }
 
 /// Returns whether `pool` is reachable from source addresses 127.x.y.1.
-fn takes_sources(pool: &SocketAddr) -> bool {
+fn supports_source_addresses(pool: &SocketAddr) -> bool {
     pool.ip().is_loopback() && pool.is_ipv4()
 }
 
-fn within(what: &'static str, value: f64, minimum: f64, maximum: f64) -> Result<(), LoadError> {
+fn check_range(
+    name: &'static str,
+    value: f64,
+    minimum: f64,
+    maximum: f64,
+) -> Result<(), LoadError> {
     // This form also rejects NaN.
     if (minimum..=maximum).contains(&value) {
         return Ok(());
     }
-    Err(LoadError::OutOfBounds { what, minimum, maximum })
+    Err(LoadError::OutOfBounds { name, minimum, maximum })
 }
 
 #[cfg(test)]
@@ -265,34 +266,34 @@ mod tests {
     }
 
     #[test]
-    fn somebody_elses_pool_is_refused_unless_it_is_said_to_be_ones_own() {
+    fn remote_pool_requires_is_own_pool() {
         assert!(config("127.0.0.1:1").check().is_ok());
         assert!(config("[::1]:1").check().is_ok());
-        let mut away = config("198.51.100.7:1");
-        assert!(matches!(away.check(), Err(LoadError::NotLoopback(_))));
-        away.is_own_pool = true;
-        assert!(away.check().is_ok());
-        away.source_addresses = 2;
-        assert!(matches!(away.check(), Err(LoadError::SourceAddresses(_))));
+        let mut remote = config("198.51.100.7:1");
+        assert!(matches!(remote.check(), Err(LoadError::NotLoopback(_))));
+        remote.is_own_pool = true;
+        assert!(remote.check().is_ok());
+        remote.source_addresses = 2;
+        assert!(matches!(remote.check(), Err(LoadError::SourceAddresses(_))));
     }
 
     #[test]
-    fn numbers_out_of_bounds_are_named() {
-        let refused = |change: fn(&mut LoadConfig)| {
+    fn out_of_range_error_names_the_setting() {
+        let error_for = |change: fn(&mut LoadConfig)| {
             let mut config = config("127.0.0.1:1");
             change(&mut config);
             config.check().unwrap_err().to_string()
         };
-        assert!(refused(|config| config.connections = 0).contains("connection"));
-        assert!(refused(|config| config.rate = Rate::PerSecond(f64::NAN)).contains("shares per"));
-        assert!(refused(|config| config.mix.low = -1.0).contains("low"));
+        assert!(error_for(|config| config.connections = 0).contains("connection"));
+        assert!(error_for(|config| config.rate = Rate::PerSecond(f64::NAN)).contains("shares per"));
+        assert!(error_for(|config| config.mix.low = -1.0).contains("low"));
         assert!(
-            refused(|config| (config.mix.low, config.mix.stale) = (60.0, 60.0)).contains("120")
+            error_for(|config| (config.mix.low, config.mix.stale) = (60.0, 60.0)).contains("120")
         );
     }
 
     #[test]
-    fn many_miners_come_from_several_addresses() {
+    fn many_miners_use_several_source_addresses() {
         let mut config = config("127.0.0.1:1");
         assert_eq!(config.sources(), 0);
         config.connections = 50_000;

@@ -12,9 +12,9 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 
 use super::session::Session;
-use super::share::Verdict;
-use super::text::without_numbers;
-use super::wire::{Lost, Wire};
+use super::share::ShareResult;
+use super::text::mask_numbers;
+use super::transport::{DisconnectReason, Transport};
 
 /// Size of the read buffer. A job is about 400 bytes.
 const READ_BYTES: usize = 1_024;
@@ -27,7 +27,7 @@ const WORK_DIGITS: usize = 224;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Said<'a> {
+enum PoolMessage<'a> {
     #[serde(borrow)]
     NewJob(NewJob<'a>),
     #[serde(borrow)]
@@ -44,45 +44,45 @@ struct NewJob<'a> {
 
 /// A getwork connection.
 pub(super) struct Getwork {
-    socket: WebSocketStream<Box<dyn Wire>>,
+    socket: WebSocketStream<Box<dyn Transport>>,
 }
 
 impl Getwork {
     /// Connects to the miner's getwork path and waits for the first job.
     pub(super) async fn open(
-        wire: Box<dyn Wire>,
+        wire: Box<dyn Transport>,
         session: &mut Session,
         host: &str,
         [user, worker]: [&str; 2],
-    ) -> Result<Self, Lost> {
+    ) -> Result<Self, DisconnectReason> {
         let request = request(host, user, worker, &session.shared().config.agent)?;
         let limits = WebSocketConfig::default()
             .read_buffer_size(READ_BYTES)
             .write_buffer_size(0)
             .max_message_size(Some(MESSAGE_BYTES_MAX));
         let opened = client_async_with_config(request, wire, Some(limits)).await;
-        let (socket, _) = opened.map_err(|error| lost(&error))?;
+        let (socket, _) = opened.map_err(|error| to_disconnect(&error))?;
         let mut link = Self { socket };
         session.is_authorized = true;
         while !session.is_ready() {
-            link.hear(session).await?;
+            link.receive(session).await?;
         }
         Ok(link)
     }
 
     /// Receives one message from the pool and applies it to `session`. This method is cancel safe.
-    pub(super) async fn hear(&mut self, session: &mut Session) -> Result<(), Lost> {
+    pub(super) async fn receive(&mut self, session: &mut Session) -> Result<(), DisconnectReason> {
         let message = match self.socket.next().await {
-            None => return Err(Lost::because("the pool closed the connection")),
-            Some(Err(error)) => return Err(lost(&error)),
+            None => return Err(DisconnectReason::new("the pool closed the connection")),
+            Some(Err(error)) => return Err(to_disconnect(&error)),
             Some(Ok(message)) => message,
         };
-        session.heard();
+        session.count_message();
         match message {
-            Message::Text(text) => take(&text, session),
+            Message::Text(text) => handle_message(&text, session),
             Message::Close(frame) => {
                 let reason = frame.map(|frame| frame.reason.to_string());
-                Err(Lost::because(&format!(
+                Err(DisconnectReason::new(&format!(
                     "the pool closed the connection: {}",
                     reason.unwrap_or_default()
                 )))
@@ -92,42 +92,47 @@ impl Getwork {
         }
     }
 
-    pub(super) async fn send(&mut self, messages: Vec<Vec<u8>>) -> Result<(), Lost> {
+    pub(super) async fn send(&mut self, messages: Vec<Vec<u8>>) -> Result<(), DisconnectReason> {
         for message in messages {
             // All messages are ASCII.
             let text = String::from_utf8(message).unwrap_or_default();
             let sent = self.socket.feed(Message::text(text)).await;
-            sent.map_err(|error| lost(&error))?;
+            sent.map_err(|error| to_disconnect(&error))?;
         }
-        self.socket.flush().await.map_err(|error| lost(&error))
+        self.socket.flush().await.map_err(|error| to_disconnect(&error))
     }
 }
 
-fn request(host: &str, user: &str, worker: &str, agent: &str) -> Result<Request<()>, Lost> {
+fn request(
+    host: &str,
+    user: &str,
+    worker: &str,
+    agent: &str,
+) -> Result<Request<()>, DisconnectReason> {
     let url = format!("ws://{host}/getwork/{user}/{worker}");
-    let mut request = url.into_client_request().map_err(|error| lost(&error))?;
+    let mut request = url.into_client_request().map_err(|error| to_disconnect(&error))?;
     if let Ok(agent) = agent.parse() {
         request.headers_mut().insert("user-agent", agent);
     }
     Ok(request)
 }
 
-fn take(text: &str, session: &mut Session) -> Result<(), Lost> {
+fn handle_message(text: &str, session: &mut Session) -> Result<(), DisconnectReason> {
     let now = Instant::now();
-    let said: Said<'_> = serde_json::from_str(text)
-        .map_err(|_| Lost::because("the pool sent an invalid message"))?;
-    match said {
-        Said::BlockAccepted => session.answer(None, Verdict::Accepted, now),
-        Said::BlockRejected(words) => {
-            let verdict = Verdict::Refused { code: None, words: without_numbers(&words) };
-            session.answer(None, verdict, now);
+    let message: PoolMessage<'_> = serde_json::from_str(text)
+        .map_err(|_| DisconnectReason::new("the pool sent an invalid message"))?;
+    match message {
+        PoolMessage::BlockAccepted => session.record_response(None, ShareResult::Accepted, now),
+        PoolMessage::BlockRejected(reason) => {
+            let result = ShareResult::Rejected { code: None, message: mask_numbers(&reason) };
+            session.record_response(None, result, now);
         }
-        Said::NewJob(NewJob { miner_work, difficulty }) => {
+        PoolMessage::NewJob(NewJob { miner_work, difficulty }) => {
             session.next_difficulty = difficulty.parse().unwrap_or(1);
             let is_work = miner_work.len() == WORK_DIGITS
                 && miner_work.bytes().all(|byte| byte.is_ascii_hexdigit());
             if !is_work {
-                return Err(Lost::because("the pool sent an invalid job"));
+                return Err(DisconnectReason::new("the pool sent an invalid job"));
             }
             let jobs = session.shared().jobs[session.pool].clone();
             let common = &miner_work.as_bytes()[..COMMON_DIGITS];
@@ -139,18 +144,18 @@ fn take(text: &str, session: &mut Session) -> Result<(), Lost> {
     Ok(())
 }
 
-fn lost(error: &Error) -> Lost {
+fn to_disconnect(error: &Error) -> DisconnectReason {
     match error {
-        Error::Io(error) => Lost::at("WebSocket", error),
+        Error::Io(error) => DisconnectReason::from_io("WebSocket", error),
         Error::Http(response) => {
             let body = response.body().as_deref().unwrap_or_default();
-            let words = String::from_utf8_lossy(body);
+            let reason = String::from_utf8_lossy(body);
             // The status code identifies the kind of rejection, so it is not masked like other
             // numbers.
             let status = response.status();
-            Lost(format!("HTTP {}: {}", status.as_u16(), without_numbers(&words)))
+            DisconnectReason(format!("HTTP {}: {}", status.as_u16(), mask_numbers(&reason)))
         }
-        error => Lost::because(&error.to_string()),
+        error => DisconnectReason::new(&error.to_string()),
     }
 }
 
@@ -159,19 +164,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_daemon_says_is_read() {
+    fn daemon_messages_are_parsed() {
         let job = r#"{"new_job":{"algorithm":"xel/v3","miner_work":"00ff","height":7,"difficulty":"1","topoheight":7}}"#;
         assert!(matches!(
             serde_json::from_str(job).unwrap(),
-            Said::NewJob(NewJob { miner_work: "00ff", difficulty: "1" })
+            PoolMessage::NewJob(NewJob { miner_work: "00ff", difficulty: "1" })
         ));
         assert!(matches!(
             serde_json::from_str(r#""block_accepted""#).unwrap(),
-            Said::BlockAccepted
+            PoolMessage::BlockAccepted
         ));
         let rejected = r#"{"block_rejected":"a \"b\""}"#;
         match serde_json::from_str(rejected).unwrap() {
-            Said::BlockRejected(words) => assert_eq!(words, "a \"b\""),
+            PoolMessage::BlockRejected(reason) => assert_eq!(reason, "a \"b\""),
             _ => panic!("{rejected}"),
         }
     }

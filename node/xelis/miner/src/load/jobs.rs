@@ -10,31 +10,31 @@ use parking_lot::{Mutex, RwLock};
 use tokio::time::Instant;
 
 use super::report::{JobReport, Quantiles};
-use super::tally::Times;
+use super::tally::DurationHistogram;
 
 /// Number of cached jobs. Older ones are evicted and omitted from the report.
-const KNOWN_MAX: usize = 256;
+const CACHED_JOBS_MAX: usize = 256;
 /// Number of recent jobs that an incoming job is compared with.
-const COMPARED: usize = 8;
+const LOOKUP_DEPTH: usize = 8;
 
 /// A job, as parsed by the first miner that received it.
 pub(super) struct Job {
     /// Sequence number within the pool, starting at 1.
     pub(super) number: u64,
     /// The bytes that identify the job: the line, or the prefix of the work.
-    seen: Box<[u8]>,
+    key: Box<[u8]>,
     /// The job's ID on the wire. Empty in getwork.
     pub(super) name: Box<str>,
     first_at: Instant,
     /// Delays from the first receipt to each receipt by a miner that already had a job.
-    arrivals: Mutex<Times>,
+    delays: Mutex<DurationHistogram>,
 }
 
 impl Job {
     /// Records that a miner with an older job has received this one.
-    pub(super) fn arrived(&self, at: Instant) {
+    pub(super) fn record_arrival(&self, at: Instant) {
         let delay = at.saturating_duration_since(self.first_at);
-        self.arrivals.lock().record(delay);
+        self.delays.lock().record(delay);
     }
 }
 
@@ -46,27 +46,27 @@ impl Jobs {
     /// Returns the job identified by `key`. If it is new, calls `read` to parse its ID.
     pub(super) fn find(
         &self,
-        seen: &[u8],
+        key: &[u8],
         at: Instant,
         read: impl FnOnce() -> Option<Box<str>>,
     ) -> Option<Arc<Job>> {
-        if let Some(known) = find_newest(&self.0.read(), seen) {
+        if let Some(known) = find_newest(&self.0.read(), key) {
             return Some(known);
         }
         let name = read()?;
         let mut known = self.0.write();
         // Another miner may have inserted the job in the meantime.
-        if let Some(known) = find_newest(&known, seen) {
+        if let Some(known) = find_newest(&known, key) {
             return Some(known);
         }
         let job = Arc::new(Job {
             number: known.back().map_or(1, |newest| newest.number + 1),
-            seen: seen.into(),
+            key: key.into(),
             name,
             first_at: at,
-            arrivals: Mutex::default(),
+            delays: Mutex::default(),
         });
-        if known.len() >= KNOWN_MAX {
+        if known.len() >= CACHED_JOBS_MAX {
             known.pop_front();
         }
         known.push_back(job.clone());
@@ -77,7 +77,7 @@ impl Jobs {
     pub(super) fn reports(&self, pool: &str) -> Vec<JobReport> {
         let known = self.0.read().clone();
         let report = |job: &Arc<Job>| {
-            let delay = Quantiles::of(&job.arrivals.lock());
+            let delay = Quantiles::of(&job.delays.lock());
             (delay.count > 0).then(|| JobReport {
                 pool: pool.to_owned(),
                 number: job.number,
@@ -89,9 +89,9 @@ impl Jobs {
     }
 }
 
-fn find_newest(known: &VecDeque<Arc<Job>>, seen: &[u8]) -> Option<Arc<Job>> {
-    let newest = known.iter().rev().take(COMPARED);
-    newest.into_iter().find(|job| *job.seen == *seen).cloned()
+fn find_newest(known: &VecDeque<Arc<Job>>, key: &[u8]) -> Option<Arc<Job>> {
+    let newest = known.iter().rev().take(LOOKUP_DEPTH);
+    newest.into_iter().find(|job| *job.key == *key).cloned()
 }
 
 #[cfg(test)]
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_read_once_and_its_way_to_the_last_miner_is_known() {
+    fn job_is_parsed_once_and_fan_out_is_measured() {
         let (jobs, start) = (Jobs::default(), Instant::now());
         let at = |ms| start + Duration::from_millis(ms);
         let first = jobs.find(b"a", at(0), || Some("1".into())).unwrap();
@@ -110,7 +110,7 @@ mod tests {
         assert!(jobs.find(b"?", at(5), || None).is_none());
         for ms in [0, 10, 40] {
             let second = jobs.find(b"b", at(ms), || Some("2".into())).unwrap();
-            second.arrived(at(ms));
+            second.record_arrival(at(ms));
         }
         let reports = jobs.reports("p");
         assert_eq!(reports.len(), 1, "the first job of a connection tells nothing");
@@ -120,13 +120,13 @@ mod tests {
     }
 
     #[test]
-    fn old_jobs_are_forgotten_and_numbers_go_on() {
+    fn old_jobs_are_evicted_and_numbering_continues() {
         let (jobs, now) = (Jobs::default(), Instant::now());
         for number in 0_u64..300 {
             let job = jobs.find(&number.to_be_bytes(), now, || Some("".into()));
             assert_eq!(job.unwrap().number, number + 1);
         }
-        assert_eq!(jobs.0.read().len(), KNOWN_MAX);
-        assert_eq!(jobs.0.read()[0].number, 300 - KNOWN_MAX as u64 + 1);
+        assert_eq!(jobs.0.read().len(), CACHED_JOBS_MAX);
+        assert_eq!(jobs.0.read()[0].number, 300 - CACHED_JOBS_MAX as u64 + 1);
     }
 }

@@ -7,26 +7,26 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-use super::chance::Chance;
 use super::config::LoadProtocol;
 use super::getwork::Getwork;
-use super::mining::Mining;
+use super::rng::SplitMix64;
 use super::run::Shared;
+use super::schedule::ShareSchedule;
 use super::session::Session;
 use super::stratum::Stratum;
 use super::tally::count;
-use super::wire::{self, Lost, source_address};
+use super::transport::{self, DisconnectReason, source_address};
 
 /// Mean delay before a miner whose connection failed tries the next node. Real miners do not retry
 /// immediately.
-const PAUSE: Duration = Duration::from_secs(1);
+const RECONNECT_DELAY: Duration = Duration::from_secs(1);
 /// A pool that accepts no data for this long is considered dead.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(super) struct Emulated {
+pub(super) struct EmulatedMiner {
     shared: Arc<Shared>,
     number: usize,
-    chance: Chance,
+    rng: SplitMix64,
     /// Hashrate relative to the typical one.
     speed: f64,
     /// Index of the current pool, or of the next one to try.
@@ -45,16 +45,17 @@ enum End {
     /// The load test has ended.
     Stopped,
     /// A scheduled reconnect is due.
-    Due,
-    Lost(Lost),
+    Reconnect,
+    Lost(DisconnectReason),
 }
 
-impl Emulated {
+impl EmulatedMiner {
     pub(super) fn new(shared: Arc<Shared>, number: usize) -> Self {
-        let chance = Chance::new(shared.config.seed, number as u64);
-        let speed = 3_f64.powf(2.0 * Chance::new(!shared.config.seed, number as u64).part() - 1.0);
+        let rng = SplitMix64::new(shared.config.seed, number as u64);
+        let speed =
+            3_f64.powf(2.0 * SplitMix64::new(!shared.config.seed, number as u64).next_f64() - 1.0);
         let pool = number % shared.config.pools.len();
-        Self { shared, number, chance, speed, pool, was_connected: false }
+        Self { shared, number, rng, speed, pool, was_connected: false }
     }
 
     /// Mines until the load test stops.
@@ -76,7 +77,7 @@ impl Emulated {
             // This must follow the increment above, because the task that waits for the last
             // attempt then reads the count.
             if std::mem::take(&mut is_first) {
-                shared.has_tried();
+                shared.record_first_attempt();
             }
             let lost = match connected {
                 None => return,
@@ -90,7 +91,7 @@ impl Emulated {
                     session.end();
                     match end {
                         End::Stopped => return,
-                        End::Due => false,
+                        End::Reconnect => false,
                         End::Lost(lost) => {
                             let reason = session.reason(lost);
                             count(&mut shared.tally(self.number).disconnects, &reason);
@@ -101,7 +102,7 @@ impl Emulated {
             };
             if lost {
                 self.pool = (self.pool + 1) % shared.config.pools.len();
-                let pause = PAUSE.mul_f64(0.5 + self.chance.part());
+                let pause = RECONNECT_DELAY.mul_f64(0.5 + self.rng.next_f64());
                 tokio::select! {
                     () = shared.stop.cancelled() => return,
                     () = tokio::time::sleep(pause) => {}
@@ -113,14 +114,14 @@ impl Emulated {
     /// Connects and waits for the first job, or returns the reason for the failure.
     async fn connect(&mut self) -> Result<(Link, Session), String> {
         let shared = self.shared.clone();
-        let turn = shared.pace.turn().await;
-        let nonce = self.chance.draw();
+        let permit = shared.connect_limiter.next_permit().await;
+        let nonce = self.rng.next_u64();
         let mut session = Session::new(shared.clone(), self.number, self.pool, nonce);
         let opening = timeout(shared.config.connect_timeout, self.open(&mut session)).await;
-        let opened =
-            opening.unwrap_or_else(|_| Err(Lost::because("timed out waiting for the first job")));
+        let opened = opening
+            .unwrap_or_else(|_| Err(DisconnectReason::new("timed out waiting for the first job")));
         let link = opened.map_err(|lost| session.reason(lost))?;
-        let took = turn.due.elapsed();
+        let took = permit.due.elapsed();
         match std::mem::replace(&mut self.was_connected, true) {
             true => shared.tally(self.number).reconnects.record(took),
             false => shared.tally(self.number).connects.record(took),
@@ -128,12 +129,12 @@ impl Emulated {
         Ok((link, session))
     }
 
-    async fn open(&self, session: &mut Session) -> Result<Link, Lost> {
+    async fn open(&self, session: &mut Session) -> Result<Link, DisconnectReason> {
         let config = &self.shared.config;
         let pool = config.pools[self.pool];
         let sources = config.sources();
         let source = (sources > 0).then(|| source_address(self.number % sources));
-        let wire = wire::connect(pool, source, self.shared.tls.as_ref()).await?;
+        let wire = transport::connect(pool, source, self.shared.tls.as_ref()).await?;
         // Consecutive miners get different addresses, so that worker names are spread over all
         // addresses.
         let address = &config.addresses[self.number % config.addresses.len()];
@@ -170,13 +171,13 @@ impl Emulated {
         let shared = self.shared.clone();
         let mut stopped = pin!(shared.stop.cancelled());
         let mut begun = pin!(shared.begin.cancelled());
-        let mut timer = pin!(tokio::time::sleep(PAUSE));
-        let mut mining = Mining::new(&shared.config, self.speed, &mut self.chance);
+        let mut timer = pin!(tokio::time::sleep(RECONNECT_DELAY));
+        let mut schedule = ShareSchedule::new(&shared.config, self.speed, &mut self.rng);
         // While draining: the deadline for outstanding responses, and the result to return.
-        let mut leaving: Option<(Instant, End)> = None;
+        let mut draining: Option<(Instant, End)> = None;
         loop {
-            let messages = match leaving {
-                None => mining.due(session, &mut self.chance),
+            let messages = match draining {
+                None => schedule.due(session, &mut self.rng),
                 Some(_) => Vec::new(),
             };
             if !messages.is_empty()
@@ -187,34 +188,34 @@ impl Emulated {
             if let Err(lost) = link.reply(session).await {
                 return End::Lost(lost);
             }
-            if session.open() == 0
-                && let Some((_, end)) = leaving
+            if session.in_flight() == 0
+                && let Some((_, end)) = draining
             {
                 return end;
             }
-            let wake = match &leaving {
+            let wake = match &draining {
                 Some((until, _)) => *until,
-                None => mining.next_wake(session),
+                None => schedule.next_wake(session),
             };
             if timer.deadline() != wake {
                 timer.as_mut().reset(wake);
             }
             tokio::select! {
                 biased;
-                () = &mut stopped, if !matches!(leaving, Some((_, End::Stopped))) => {
-                    shared.tally(self.number).overdue += mining.overdue(&mut self.chance);
-                    leaving = Some((shared.drain_until(), End::Stopped));
+                () = &mut stopped, if !matches!(draining, Some((_, End::Stopped))) => {
+                    shared.tally(self.number).overdue += schedule.overdue(&mut self.rng);
+                    draining = Some((shared.drain_deadline(), End::Stopped));
                 }
-                () = &mut begun, if !mining.has_begun() => mining.begin(&mut self.chance),
-                () = &mut timer => match leaving.take() {
+                () = &mut begun, if !schedule.has_begun() => schedule.begin(&mut self.rng),
+                () = &mut timer => match draining.take() {
                     Some((_, end)) => return end,
-                    None if mining.is_time_to_reconnect() => {
-                        leaving = Some((shared.drain_until(), End::Due));
+                    None if schedule.is_time_to_reconnect() => {
+                        draining = Some((shared.drain_deadline(), End::Reconnect));
                     }
                     None => {}
                 },
-                heard = link.hear(session) => match heard {
-                    Ok(()) => mining.note_room(session),
+                received = link.receive(session) => match received {
+                    Ok(()) => schedule.update_capacity(session),
                     Err(lost) => return End::Lost(lost),
                 },
             }
@@ -223,14 +224,14 @@ impl Emulated {
 }
 
 impl Link {
-    async fn hear(&mut self, session: &mut Session) -> Result<(), Lost> {
+    async fn receive(&mut self, session: &mut Session) -> Result<(), DisconnectReason> {
         match self {
-            Self::Stratum(link) => link.hear(session).await,
-            Self::Getwork(link) => link.hear(session).await,
+            Self::Stratum(link) => link.receive(session).await,
+            Self::Getwork(link) => link.receive(session).await,
         }
     }
 
-    async fn send(&mut self, messages: Vec<Vec<u8>>) -> Result<(), Lost> {
+    async fn send(&mut self, messages: Vec<Vec<u8>>) -> Result<(), DisconnectReason> {
         let sending = async {
             match self {
                 Self::Stratum(link) => link.send(&messages.concat()).await,
@@ -238,11 +239,11 @@ impl Link {
             }
         };
         let sent = timeout(WRITE_TIMEOUT, sending).await;
-        sent.unwrap_or_else(|_| Err(Lost::because("the pool is not accepting data")))
+        sent.unwrap_or_else(|_| Err(DisconnectReason::new("the pool is not accepting data")))
     }
 
     /// Responds to pings.
-    async fn reply(&mut self, session: &mut Session) -> Result<(), Lost> {
+    async fn reply(&mut self, session: &mut Session) -> Result<(), DisconnectReason> {
         match session.replies.is_empty() {
             true => Ok(()),
             false => self.send(vec![std::mem::take(&mut session.replies)]).await,

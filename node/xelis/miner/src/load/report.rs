@@ -8,17 +8,17 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::config::{LoadConfig, Rate};
-use super::cost::Cost;
-use super::share::{Kind, Verdict};
-use super::tally::{Tally, Times};
+use super::resource_usage::ResourceUsage;
+use super::share::{ShareKind, ShareResult};
+use super::tally::{DurationHistogram, Tally};
 
 /// Fraction of its cores above which the generator may have been the bottleneck.
-const BUSY_CORES: f64 = 0.85;
+const BUSY_CORES_FRACTION: f64 = 0.85;
 /// Generator lag above which latencies reflect the generator rather than the pool, if it also
 /// exceeds [`LAG_FRACTION_MAX`].
 const LAG_MS_MAX: f64 = 5.0;
 /// Maximum fraction of the latency that generator lag may account for.
-const LAG_PART_MAX: f64 = 0.25;
+const LAG_FRACTION_MAX: f64 = 0.25;
 /// Maximum number of jobs reported individually.
 const JOBS_MAX: usize = 64;
 
@@ -35,7 +35,7 @@ pub struct Quantiles {
 }
 
 impl Quantiles {
-    pub(super) fn of(Times(histogram): &Times) -> Self {
+    pub(super) fn of(DurationHistogram(histogram): &DurationHistogram) -> Self {
         let at = |quantile| histogram.value_at_quantile(quantile) as f64 / 1_000.0;
         Self {
             count: histogram.len(),
@@ -70,9 +70,9 @@ pub struct WorkReport {
 
 /// The rejections with one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefusalReport {
+pub struct RejectionReport {
     /// The kind of the rejected shares.
-    pub kind: Kind,
+    pub kind: ShareKind,
     /// The error code. Getwork has none.
     pub code: Option<i64>,
     /// The pool's message, with every number replaced by `#`.
@@ -112,7 +112,7 @@ pub struct FanOutReport {
 
 /// The load generator's own resource usage.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-pub struct OwnReport {
+pub struct GeneratorReport {
     /// User and system CPU time over the whole test.
     pub cpu_s: f64,
     /// Average number of cores used while sending shares.
@@ -155,12 +155,12 @@ pub struct LoadReport {
     /// Target shares per second. `None` unless a fixed rate was configured.
     pub asked_per_second: Option<f64>,
     pub accepted_per_second: f64,
-    pub shares: BTreeMap<Kind, KindReport>,
+    pub shares: BTreeMap<ShareKind, KindReport>,
     /// Work in each second since the first miner began to connect.
     #[serde(default)]
     pub work_by_second: Vec<WorkReport>,
     /// Rejected shares by reason.
-    pub refusals: Vec<RefusalReport>,
+    pub refusals: Vec<RejectionReport>,
     /// Shares that were due but never sent, because too many were in flight.
     pub overdue: u64,
     /// Time from an accepted share's scheduled submission to its response.
@@ -177,13 +177,13 @@ pub struct LoadReport {
     /// Total jobs received by all miners.
     pub jobs_received: u64,
     /// The generator's own resource usage.
-    pub own: OwnReport,
+    pub own: GeneratorReport,
     /// Conditions that make the results unreliable.
     pub warnings: Vec<String>,
 }
 
 /// The raw data from which a report is computed.
-pub(super) struct Measured<'a> {
+pub(super) struct Measurements<'a> {
     pub(super) config: &'a LoadConfig,
     pub(super) tally: Tally,
     pub(super) jobs: Vec<JobReport>,
@@ -192,13 +192,13 @@ pub(super) struct Measured<'a> {
     pub(super) connected: usize,
     pub(super) connected_at_end: usize,
     /// Resource usage before connecting, when share submission started, and at the end.
-    pub(super) costs: [Cost; 3],
+    pub(super) costs: [ResourceUsage; 3],
     pub(super) cores: usize,
 }
 
 impl LoadReport {
-    pub(super) fn new(measured: Measured<'_>) -> Self {
-        let Measured { config, tally, .. } = &measured;
+    pub(super) fn new(measured: Measurements<'_>) -> Self {
+        let Measurements { config, tally, .. } = &measured;
         let seconds = measured.measured.as_secs_f64();
         let whole = seconds + measured.connecting.as_secs_f64();
         let shares = kinds(tally);
@@ -219,17 +219,17 @@ impl LoadReport {
                 Rate::PerSecond(rate) => Some(rate),
                 Rate::Idle | Rate::Hashrate(_) | Rate::Saturate => None,
             },
-            accepted_per_second: per(accepted, seconds),
+            accepted_per_second: rate_per_second(accepted, seconds),
             shares,
             work_by_second: tally.work.clone(),
-            refusals: refusals(tally),
+            refusals: rejections(tally),
             overdue: tally.overdue,
             latency,
-            refusal_latency: Quantiles::of(&tally.refused),
+            refusal_latency: Quantiles::of(&tally.rejected),
             fan_out: fan_out(&measured.jobs, config),
             jobs: measured.jobs[measured.jobs.len().saturating_sub(JOBS_MAX)..].to_vec(),
-            messages_in_per_second: per(tally.messages_in, whole),
-            messages_out_per_second: per(tally.messages_out, whole),
+            messages_in_per_second: rate_per_second(tally.messages_in, whole),
+            messages_out_per_second: rate_per_second(tally.messages_out, whole),
             jobs_received: tally.jobs_in,
             own,
             warnings: Vec::new(),
@@ -262,54 +262,54 @@ impl LoadReport {
     }
 }
 
-fn per(count: u64, seconds: f64) -> f64 {
+fn rate_per_second(count: u64, seconds: f64) -> f64 {
     count as f64 / seconds.max(0.001)
 }
 
-fn kinds(tally: &Tally) -> BTreeMap<Kind, KindReport> {
-    let mut kinds: BTreeMap<Kind, KindReport> = BTreeMap::new();
+fn kinds(tally: &Tally) -> BTreeMap<ShareKind, KindReport> {
+    let mut kinds: BTreeMap<ShareKind, KindReport> = BTreeMap::new();
     for (kind, count) in &tally.sent {
         kinds.entry(*kind).or_default().sent = *count;
     }
     for (kind, count) in &tally.unanswered {
         kinds.entry(*kind).or_default().unanswered = *count;
     }
-    for ((kind, verdict), count) in &tally.verdicts {
+    for ((kind, result), count) in &tally.results {
         let report = kinds.entry(*kind).or_default();
-        match verdict {
-            Verdict::Accepted => report.accepted += count,
-            Verdict::Refused { .. } => report.refused += count,
+        match result {
+            ShareResult::Accepted => report.accepted += count,
+            ShareResult::Rejected { .. } => report.refused += count,
         }
-        if !verdict.is_expected_of(*kind) {
+        if !result.is_expected_for(*kind) {
             report.unexpected += count;
         }
     }
     kinds
 }
 
-fn refusals(tally: &Tally) -> Vec<RefusalReport> {
-    let all = tally.verdicts.iter();
-    let refusal = |((kind, verdict), count): (&(Kind, Verdict), &u64)| match verdict {
-        Verdict::Accepted => None,
-        Verdict::Refused { code, words } => Some(RefusalReport {
+fn rejections(tally: &Tally) -> Vec<RejectionReport> {
+    let all = tally.results.iter();
+    let rejection = |((kind, result), count): (&(ShareKind, ShareResult), &u64)| match result {
+        ShareResult::Accepted => None,
+        ShareResult::Rejected { code, message } => Some(RejectionReport {
             kind: *kind,
             code: *code,
-            words: words.clone(),
+            words: message.clone(),
             count: *count,
-            is_expected: verdict.is_expected_of(*kind),
+            is_expected: result.is_expected_for(*kind),
         }),
     };
-    all.filter_map(refusal).collect()
+    all.filter_map(rejection).collect()
 }
 
 fn fan_out(jobs: &[JobReport], config: &LoadConfig) -> FanOutReport {
     let half = config.connections.div_ceil(2 * config.pools.len()) as u64;
     // The count includes the first recipient, which also had an earlier job.
     let whole: Vec<&JobReport> = jobs.iter().filter(|job| job.miners >= half).collect();
-    let median = |figure: fn(&Quantiles) -> f64| {
-        let mut figures: Vec<f64> = whole.iter().map(|job| figure(&job.delay)).collect();
-        figures.sort_by(f64::total_cmp);
-        figures.get(figures.len() / 2).copied().unwrap_or(0.0)
+    let median = |metric: fn(&Quantiles) -> f64| {
+        let mut values: Vec<f64> = whole.iter().map(|job| metric(&job.delay)).collect();
+        values.sort_by(f64::total_cmp);
+        values.get(values.len() / 2).copied().unwrap_or(0.0)
     };
     let lasts = whole.iter().map(|job| job.delay.max_ms);
     FanOutReport {
@@ -321,14 +321,14 @@ fn fan_out(jobs: &[JobReport], config: &LoadConfig) -> FanOutReport {
     }
 }
 
-fn own(measured: &Measured<'_>, latency: &Quantiles) -> OwnReport {
+fn own(measured: &Measurements<'_>, latency: &Quantiles) -> GeneratorReport {
     let [before, begun, end] = measured.costs;
     let seconds = measured.measured.as_secs_f64().max(0.001);
     let cores_used = end.cpu.saturating_sub(begun.cpu).as_secs_f64() / seconds;
     let grown = begun.resident_bytes.saturating_sub(before.resident_bytes);
     let lag = Quantiles::of(&measured.tally.lag);
-    let is_late = lag.p99_ms > LAG_MS_MAX && lag.p99_ms > LAG_PART_MAX * latency.p99_ms;
-    OwnReport {
+    let is_late = lag.p99_ms > LAG_MS_MAX && lag.p99_ms > LAG_FRACTION_MAX * latency.p99_ms;
+    GeneratorReport {
         cpu_s: end.cpu.saturating_sub(before.cpu).as_secs_f64(),
         cores_used,
         cores: measured.cores as u64,
@@ -336,7 +336,7 @@ fn own(measured: &Measured<'_>, latency: &Quantiles) -> OwnReport {
         memory_per_connection_bytes: grown / (measured.connected as u64).max(1),
         memory_bytes: end.resident_bytes,
         lag,
-        is_bottleneck: is_late || cores_used > BUSY_CORES * measured.cores as f64,
+        is_bottleneck: is_late || cores_used > BUSY_CORES_FRACTION * measured.cores as f64,
     }
 }
 

@@ -13,16 +13,16 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 use super::config::{LoadConfig, LoadError};
-use super::cost::Cost;
+use super::connect_limiter::ConnectLimiter;
 use super::jobs::Jobs;
-use super::miner::Emulated;
-use super::pace::Pace;
-use super::report::{LoadReport, Measured};
+use super::miner::EmulatedMiner;
+use super::report::{LoadReport, Measurements};
+use super::resource_usage::ResourceUsage;
 use super::tally::Tally;
 use super::tls::Tls;
 
 /// Number of tally shards. It exceeds the number of threads, to keep contention low.
-const TALLIES: usize = 8;
+const TALLY_SHARDS: usize = 8;
 /// Time to wait for the miners to exit, in addition to their drain timeout.
 const GRACE: Duration = Duration::from_secs(5);
 
@@ -31,7 +31,7 @@ pub(super) struct Shared {
     pub(super) config: LoadConfig,
     pub(super) started: Instant,
     pub(super) tls: Option<Tls>,
-    pub(super) pace: Pace,
+    pub(super) connect_limiter: ConnectLimiter,
     /// Indexed by pool.
     pub(super) jobs: Vec<Arc<Jobs>>,
     tallies: Vec<Mutex<Tally>>,
@@ -47,32 +47,32 @@ pub(super) struct Shared {
 impl Shared {
     /// Locks the tally shard of miner `number`.
     pub(super) fn tally(&self, number: usize) -> MutexGuard<'_, Tally> {
-        self.tallies[number % TALLIES].lock()
+        self.tallies[number % TALLY_SHARDS].lock()
     }
 
     /// Records that a miner has completed its first connection attempt.
-    pub(super) fn has_tried(&self) {
+    pub(super) fn record_first_attempt(&self) {
         if 1 + self.tried.fetch_add(1, Ordering::AcqRel) == self.config.connections {
             self.all_tried.notify_one();
         }
     }
 
     /// Returns the deadline for outstanding responses if draining starts now.
-    pub(super) fn drain_until(&self) -> Instant {
+    pub(super) fn drain_deadline(&self) -> Instant {
         Instant::now() + self.config.drain_timeout
     }
 }
 
 /// A running load test.
-pub struct Load {
+pub struct LoadTest {
     shared: Arc<Shared>,
     tasks: TaskTracker,
-    before: Cost,
+    before: ResourceUsage,
     /// Stops the miners when the test is dropped.
     _on_drop: DropGuard,
 }
 
-impl Load {
+impl LoadTest {
     /// Validates the configuration and starts connecting. Must be called within a Tokio runtime.
     pub fn start(config: LoadConfig) -> Result<Self, LoadError> {
         config.check()?;
@@ -80,9 +80,9 @@ impl Load {
         let stop = CancellationToken::new();
         let shared = Arc::new(Shared {
             tls: tls.map_err(LoadError::Tls)?,
-            pace: Pace::new(config.connects_per_second, config.connecting_max),
+            connect_limiter: ConnectLimiter::new(config.connects_per_second, config.connecting_max),
             jobs: config.pools.iter().map(|_| Arc::default()).collect(),
-            tallies: (0..TALLIES).map(|_| Mutex::default()).collect(),
+            tallies: (0..TALLY_SHARDS).map(|_| Mutex::default()).collect(),
             begin: CancellationToken::new(),
             stop: stop.clone(),
             connected: AtomicUsize::new(0),
@@ -91,9 +91,9 @@ impl Load {
             started: Instant::now(),
             config,
         });
-        let (tasks, before) = (TaskTracker::new(), Cost::now());
+        let (tasks, before) = (TaskTracker::new(), ResourceUsage::now());
         for number in 0..shared.config.connections {
-            tasks.spawn(Emulated::new(shared.clone(), number).run());
+            tasks.spawn(EmulatedMiner::new(shared.clone(), number).run());
         }
         Ok(Self { shared, tasks, before, _on_drop: stop.drop_guard() })
     }
@@ -119,13 +119,13 @@ impl Load {
             () = self.all_tried() => false,
         };
         let connecting = shared.started.elapsed();
-        let (connected, at_begin) = (self.connected(), Cost::now());
+        let (connected, at_begin) = (self.connected(), ResourceUsage::now());
         let begun = Instant::now();
         shared.begin.cancel();
         if !is_stopped {
             let _ = timeout(shared.config.duration, stop).await;
         }
-        let (measured, at_end) = (begun.elapsed(), Cost::now());
+        let (measured, at_end) = (begun.elapsed(), ResourceUsage::now());
         let connected_at_end = self.connected();
         shared.stop.cancel();
         self.tasks.close();
@@ -133,10 +133,10 @@ impl Load {
         let _ = timeout(shared.config.drain_timeout + GRACE, self.tasks.wait()).await;
         let mut tally = Tally::default();
         for part in &shared.tallies {
-            tally.add(&part.lock());
+            tally.merge(&part.lock());
         }
         let pools = shared.config.pools.iter().zip(&shared.jobs);
-        LoadReport::new(Measured {
+        LoadReport::new(Measurements {
             config: &shared.config,
             tally,
             jobs: pools.flat_map(|(pool, jobs)| jobs.reports(&pool.to_string())).collect(),

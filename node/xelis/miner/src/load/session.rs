@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use super::chance::Chance;
 use super::config::LoadProtocol;
 use super::jobs::Job;
+use super::rng::SplitMix64;
 use super::run::Shared;
-use super::share::{Kind, Verdict};
+use super::share::{ShareKind, ShareResult};
 use super::tally::Tally;
-use super::wire::Lost;
+use super::transport::DisconnectReason;
 
 /// Hex digits of the nonce in a getwork work (bytes 40 to 47).
 const NONCE_DIGITS: std::ops::Range<usize> = 80..96;
@@ -27,10 +27,10 @@ struct Work {
 }
 
 /// A share that awaits its response.
-struct Open {
+struct InFlightShare {
     id: u64,
     due: Instant,
-    kind: Kind,
+    kind: ShareKind,
     difficulty: u64,
 }
 
@@ -51,11 +51,11 @@ pub(super) struct Session {
     older: VecDeque<Work>,
     /// The last valid share, used for duplicates.
     last: Option<(Work, u64)>,
-    open: Vec<Open>,
+    in_flight: Vec<InFlightShare>,
     next_id: u64,
     next_nonce: u64,
     /// The pool's last informational message, which often explains a disconnect.
-    pub(super) last_words: Option<String>,
+    pub(super) last_pool_message: Option<String>,
     /// Responses to pings that have not been written yet.
     pub(super) replies: Vec<u8>,
     messages_in: u64,
@@ -74,10 +74,10 @@ impl Session {
             newest: None,
             older: VecDeque::new(),
             last: None,
-            open: Vec::new(),
+            in_flight: Vec::new(),
             next_id: 10,
             next_nonce: nonce,
-            last_words: None,
+            last_pool_message: None,
             replies: Vec::new(),
             messages_in: 0,
             jobs_in: 0,
@@ -99,12 +99,12 @@ impl Session {
     }
 
     /// Returns the number of shares that await a response.
-    pub(super) fn open(&self) -> usize {
-        self.open.len()
+    pub(super) fn in_flight(&self) -> usize {
+        self.in_flight.len()
     }
 
     /// Counts a message from the pool.
-    pub(super) fn heard(&mut self) {
+    pub(super) fn count_message(&mut self) {
         self.messages_in += 1;
     }
 
@@ -113,7 +113,7 @@ impl Session {
         self.jobs_in += 1;
         let before = self.newest.as_ref().map(|work| work.job.number);
         if before.is_some_and(|before| before < job.number) {
-            job.arrived(at);
+            job.record_arrival(at);
         }
         let work = Work { job, hex: hex.map(Into::into), difficulty: self.next_difficulty.max(1) };
         if self.shared.config.mix.stale > 0.0 && !self.is_low {
@@ -130,51 +130,56 @@ impl Session {
 
     /// Records the response to share `id`. Getwork has no IDs, so there it applies to the oldest
     /// share.
-    pub(super) fn answer(&mut self, id: Option<u64>, verdict: Verdict, at: Instant) {
+    pub(super) fn record_response(&mut self, id: Option<u64>, result: ShareResult, at: Instant) {
         let index = match id {
-            Some(id) => self.open.iter().position(|open| open.id == id),
-            None => (!self.open.is_empty()).then_some(0),
+            Some(id) => self.in_flight.iter().position(|in_flight| in_flight.id == id),
+            None => (!self.in_flight.is_empty()).then_some(0),
         };
         let Some(index) = index else { return };
-        let open = self.open.remove(index);
-        let took = at.saturating_duration_since(open.due);
+        let in_flight = self.in_flight.remove(index);
+        let latency = at.saturating_duration_since(in_flight.due);
         let mut tally = self.shared.tally(self.number);
-        self.count_work(&mut tally, &open, verdict == Verdict::Accepted);
-        tally.answered(open.kind, verdict, took);
+        self.count_work(&mut tally, &in_flight, result == ShareResult::Accepted);
+        tally.record_response(in_flight.kind, result, latency);
     }
 
-    fn count_work(&self, tally: &mut Tally, share: &Open, is_accepted: bool) {
-        if share.kind == Kind::Valid {
+    fn count_work(&self, tally: &mut Tally, share: &InFlightShare, is_accepted: bool) {
+        if share.kind == ShareKind::Valid {
             let second = (share.due - self.shared.started).as_secs();
             tally.count_work(second, share.difficulty, is_accepted);
         }
     }
 
     /// Creates the share that was scheduled for `due` and returns its message.
-    pub(super) fn share(&mut self, due: Instant, chance: &mut Chance) -> Option<Vec<u8>> {
-        let kind = self.choose(chance);
+    pub(super) fn share(&mut self, due: Instant, rng: &mut SplitMix64) -> Option<Vec<u8>> {
+        let kind = self.choose_kind(rng);
         self.next_id += 1;
         self.next_nonce = self.next_nonce.wrapping_add(1);
         let nonce = self.next_nonce;
         let newest = self.newest.as_ref()?;
         let message = match kind {
-            Kind::Valid | Kind::Low => {
+            ShareKind::Valid | ShareKind::Low => {
                 let message = self.message(Some(newest), nonce);
                 self.last = Some((newest.clone(), nonce));
                 message
             }
-            Kind::Duplicate => {
+            ShareKind::Duplicate => {
                 let (work, nonce) = self.last.as_ref()?;
                 self.message(Some(work), *nonce)
             }
-            Kind::Stale => {
+            ShareKind::Stale => {
                 let age = self.shared.config.stale_age_jobs;
                 let is_old = |work: &&Work| work.job.number + age <= newest.job.number;
                 self.message(self.older.front().filter(is_old), nonce)
             }
-            Kind::Malformed => self.malformed(nonce),
+            ShareKind::Malformed => self.malformed(nonce),
         };
-        self.open.push(Open { id: self.next_id, due, kind, difficulty: self.difficulty() });
+        self.in_flight.push(InFlightShare {
+            id: self.next_id,
+            due,
+            kind,
+            difficulty: self.difficulty(),
+        });
         let mut tally = self.shared.tally(self.number);
         *tally.sent.entry(kind).or_default() += 1;
         tally.messages_out += 1;
@@ -182,7 +187,7 @@ impl Session {
     }
 
     /// Records the lag of a share that only the generator delayed.
-    pub(super) fn note_lag(&self, due: Instant) {
+    pub(super) fn record_lag(&self, due: Instant) {
         self.shared.tally(self.number).lag.record(due.elapsed());
     }
 
@@ -191,42 +196,42 @@ impl Session {
         let mut tally = self.shared.tally(self.number);
         tally.messages_in += std::mem::take(&mut self.messages_in);
         tally.jobs_in += std::mem::take(&mut self.jobs_in);
-        for open in std::mem::take(&mut self.open) {
-            self.count_work(&mut tally, &open, false);
-            *tally.unanswered.entry(open.kind).or_default() += 1;
+        for in_flight in std::mem::take(&mut self.in_flight) {
+            self.count_work(&mut tally, &in_flight, false);
+            *tally.unanswered.entry(in_flight.kind).or_default() += 1;
         }
     }
 
     /// Formats the reason for a disconnect, including the pool's last message.
-    pub(super) fn reason(&self, lost: Lost) -> String {
-        match &self.last_words {
-            Some(words) => format!("{} (pool message: {words})", lost.0),
+    pub(super) fn reason(&self, lost: DisconnectReason) -> String {
+        match &self.last_pool_message {
+            Some(message) => format!("{} (pool message: {message})", lost.0),
             None => lost.0,
         }
     }
 
-    fn choose(&self, chance: &mut Chance) -> Kind {
+    fn choose_kind(&self, rng: &mut SplitMix64) -> ShareKind {
         if self.is_low {
-            return Kind::Low;
+            return ShareKind::Low;
         }
         let mix = self.shared.config.mix;
         // Scale to the shares of the miners that send no low-difficulty ones.
-        let mut at = chance.part() * (100.0 - mix.low);
+        let mut at = rng.next_f64() * (100.0 - mix.low);
         for (kind, part) in [
-            (Kind::Stale, mix.stale),
-            (Kind::Duplicate, mix.duplicate),
-            (Kind::Malformed, mix.malformed),
+            (ShareKind::Stale, mix.stale),
+            (ShareKind::Duplicate, mix.duplicate),
+            (ShareKind::Malformed, mix.malformed),
         ] {
             if at < part {
                 let has_sent = self.last.is_some();
                 return match kind {
-                    Kind::Duplicate if !has_sent => Kind::Valid,
+                    ShareKind::Duplicate if !has_sent => ShareKind::Valid,
                     kind => kind,
                 };
             }
             at -= part;
         }
-        Kind::Valid
+        ShareKind::Valid
     }
 
     /// Encodes a share for `work`, or for a nonexistent job if it is `None`.

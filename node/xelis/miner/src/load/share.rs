@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub enum ShareKind {
     /// Should be accepted.
     Valid,
     /// For an expired job.
@@ -17,7 +17,7 @@ pub enum Kind {
     Malformed,
 }
 
-impl Kind {
+impl ShareKind {
     /// All kinds, in declaration order.
     pub const ALL: [Self; 5] =
         [Self::Valid, Self::Stale, Self::Duplicate, Self::Low, Self::Malformed];
@@ -47,23 +47,23 @@ impl Kind {
 
 /// The pool's response to a share.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Verdict {
+pub(super) enum ShareResult {
     Accepted,
-    Refused {
+    Rejected {
         /// `None` in getwork.
         code: Option<i64>,
         /// The pool's message, with numbers masked to keep the number of distinct messages small.
-        words: String,
+        message: String,
     },
 }
 
-impl Verdict {
+impl ShareResult {
     /// Returns whether this is the correct response to a share of `kind`.
-    pub(super) fn is_expected_of(&self, kind: Kind) -> bool {
+    pub(super) fn is_expected_for(&self, kind: ShareKind) -> bool {
         match self {
-            Self::Accepted => kind == Kind::Valid,
-            Self::Refused { code: None, .. } => kind != Kind::Valid,
-            Self::Refused { code, .. } => *code == kind.expected_code(),
+            Self::Accepted => kind == ShareKind::Valid,
+            Self::Rejected { code: None, .. } => kind != ShareKind::Valid,
+            Self::Rejected { code, .. } => *code == kind.expected_code(),
         }
     }
 }

@@ -12,9 +12,9 @@ use tokio::io::{AsyncWriteExt as _, ReadBuf};
 use tokio::time::Instant;
 
 use super::session::Session;
-use super::share::Verdict;
-use super::text::without_numbers;
-use super::wire::{Lost, Wire};
+use super::share::ShareResult;
+use super::text::mask_numbers;
+use super::transport::{DisconnectReason, Transport};
 use crate::lines::LINE_BYTES_MAX;
 use crate::protocol::{self, AUTHORIZE_ID, Message, SUBSCRIBE_ID};
 
@@ -23,7 +23,7 @@ const READ_BYTES: usize = 4 * 1024;
 
 /// A stratum connection.
 pub(super) struct Stratum {
-    wire: Box<dyn Wire>,
+    wire: Box<dyn Transport>,
     /// The start of an incomplete line.
     partial: Vec<u8>,
 }
@@ -31,110 +31,114 @@ pub(super) struct Stratum {
 impl Stratum {
     /// Subscribes, authorizes and waits for the first job.
     pub(super) async fn open(
-        wire: Box<dyn Wire>,
+        wire: Box<dyn Transport>,
         session: &mut Session,
         [address, worker, password]: [&str; 3],
-    ) -> Result<Self, Lost> {
+    ) -> Result<Self, DisconnectReason> {
         let mut link = Self { wire, partial: Vec::new() };
         let agent = &session.shared().config.agent;
         let hello = protocol::subscribe(agent) + &protocol::authorize(address, worker, password);
         link.send(hello.as_bytes()).await?;
         while !session.is_ready() {
-            link.hear(session).await?;
+            link.receive(session).await?;
         }
         Ok(link)
     }
 
     /// Receives data from the pool and applies it to `session`. This method is cancel safe.
-    pub(super) async fn hear(&mut self, session: &mut Session) -> Result<(), Lost> {
-        poll_fn(|context| self.poll_hear(context, session)).await
+    pub(super) async fn receive(&mut self, session: &mut Session) -> Result<(), DisconnectReason> {
+        poll_fn(|context| self.poll_receive(context, session)).await
     }
 
-    pub(super) async fn send(&mut self, message: &[u8]) -> Result<(), Lost> {
-        let failed = |error: io::Error| Lost::at("write", &error);
+    pub(super) async fn send(&mut self, message: &[u8]) -> Result<(), DisconnectReason> {
+        let failed = |error: io::Error| DisconnectReason::from_io("write", &error);
         self.wire.write_all(message).await.map_err(failed)?;
         self.wire.flush().await.map_err(failed)
     }
 
-    fn poll_hear(
+    fn poll_receive(
         &mut self,
         context: &mut Context<'_>,
         session: &mut Session,
-    ) -> Poll<Result<(), Lost>> {
+    ) -> Poll<Result<(), DisconnectReason>> {
         let mut bytes = [0; READ_BYTES];
         let mut buffer = ReadBuf::new(&mut bytes);
         let read = ready!(Pin::new(&mut *self.wire).poll_read(context, &mut buffer));
         Poll::Ready(match read {
-            Err(error) => Err(Lost::at("read", &error)),
+            Err(error) => Err(DisconnectReason::from_io("read", &error)),
             Ok(()) if buffer.filled().is_empty() => {
-                Err(Lost::because("the pool closed the connection"))
+                Err(DisconnectReason::new("the pool closed the connection"))
             }
-            Ok(()) => self.take(buffer.filled(), session),
+            Ok(()) => self.handle_bytes(buffer.filled(), session),
         })
     }
 
-    fn take(&mut self, mut bytes: &[u8], session: &mut Session) -> Result<(), Lost> {
+    fn handle_bytes(
+        &mut self,
+        mut bytes: &[u8],
+        session: &mut Session,
+    ) -> Result<(), DisconnectReason> {
         let now = Instant::now();
         while let Some(end) = bytes.iter().position(|byte| *byte == b'\n') {
             let (line, rest) = (&bytes[..end], &bytes[end + 1..]);
             bytes = rest;
             if self.partial.is_empty() {
-                take_line(line, session, now)?;
+                handle_line(line, session, now)?;
             } else {
                 let mut whole = std::mem::take(&mut self.partial);
                 whole.extend_from_slice(line);
-                take_line(&whole, session, now)?;
+                handle_line(&whole, session, now)?;
             }
         }
         if self.partial.len() + bytes.len() > LINE_BYTES_MAX {
-            return Err(Lost::because("the pool sent an unterminated line"));
+            return Err(DisconnectReason::new("the pool sent an unterminated line"));
         }
         self.partial.extend_from_slice(bytes);
         Ok(())
     }
 }
 
-fn take_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), Lost> {
-    session.heard();
+fn handle_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), DisconnectReason> {
+    session.count_message();
     // Fast paths: most lines are accept responses or jobs, and neither needs to be parsed.
     if let Some(id) = accepted_id(line) {
-        take_accepted(id, session, now);
+        handle_accepted(id, session, now);
         return Ok(());
     }
     if is_notification(line) {
         let jobs = session.shared().jobs[session.pool].clone();
         let job = jobs.find(line, now, || read_job(line));
-        let job = job.ok_or_else(|| Lost::because("the pool sent an invalid job"))?;
+        let job = job.ok_or_else(|| DisconnectReason::new("the pool sent an invalid job"))?;
         session.job(job, None, now);
         return Ok(());
     }
     let text = String::from_utf8_lossy(line);
-    match protocol::parse(&text).map_err(|problem| Lost::because(&problem))? {
-        Message::Answer(id, Ok(_)) => take_accepted(id, session, now),
-        Message::Answer(SUBSCRIBE_ID | AUTHORIZE_ID, Err(words)) => {
-            return Err(Lost::because(&words));
+    match protocol::parse(&text).map_err(|problem| DisconnectReason::new(&problem))? {
+        Message::Response(id, Ok(_)) => handle_accepted(id, session, now),
+        Message::Response(SUBSCRIBE_ID | AUTHORIZE_ID, Err(message)) => {
+            return Err(DisconnectReason::new(&message));
         }
-        Message::Answer(id, Err(words)) => {
-            let (code, words) = (error_code(&text), without_numbers(&words));
-            session.answer(Some(id), Verdict::Refused { code, words }, now);
+        Message::Response(id, Err(message)) => {
+            let (code, message) = (error_code(&text), mask_numbers(&message));
+            session.record_response(Some(id), ShareResult::Rejected { code, message }, now);
         }
         Message::SetDifficulty(difficulty) => {
             let difficulty = difficulty.to_u128().and_then(|it| u64::try_from(it).ok());
             session.next_difficulty = difficulty.unwrap_or(u64::MAX);
         }
         Message::Ping(id) => session.replies.extend(protocol::pong(&id).into_bytes()),
-        Message::Print(_, text) => session.last_words = Some(without_numbers(&text)),
-        Message::Reconnect => return Err(Lost::because("the pool requested a reconnect")),
+        Message::Print(_, text) => session.last_pool_message = Some(mask_numbers(&text)),
+        Message::Reconnect => return Err(DisconnectReason::new("the pool requested a reconnect")),
         _ => {}
     }
     Ok(())
 }
 
-fn take_accepted(id: u64, session: &mut Session, now: Instant) {
+fn handle_accepted(id: u64, session: &mut Session, now: Instant) {
     match id {
         AUTHORIZE_ID => session.is_authorized = true,
         SUBSCRIBE_ID => {}
-        id => session.answer(Some(id), Verdict::Accepted, now),
+        id => session.record_response(Some(id), ShareResult::Accepted, now),
     }
 }
 
@@ -167,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn good_answers_are_known_without_parsing_and_others_are_not_taken_for_them() {
+    fn fast_path_matches_only_plain_accept_responses() {
         assert_eq!(accepted_id(br#"{"id":17,"result":true}"#), Some(17));
         for line in [
             r#"{"id":17,"result":null,"error":{"code":21,"message":"x","data":null}}"#,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 
 use super::report::WorkReport;
-use super::share::{Kind, Verdict};
+use super::share::{ShareKind, ShareResult};
 
 /// Maximum number of distinct reasons. Further ones share one entry. Real pools use few messages,
 /// so only a misbehaving pool reaches this.
@@ -17,15 +17,15 @@ const OTHER_REASONS: &str = "other reasons";
 const MICROS_MAX: u64 = 3_600_000_000;
 
 /// An auto-resizing histogram of durations in microseconds, with three significant digits.
-pub(super) struct Times(pub(super) Histogram<u64>);
+pub(super) struct DurationHistogram(pub(super) Histogram<u64>);
 
-impl Default for Times {
+impl Default for DurationHistogram {
     fn default() -> Self {
         Self(Histogram::new(3).expect("three digits are within what the library can do"))
     }
 }
 
-impl Times {
+impl DurationHistogram {
     /// Records a duration, capped at one hour.
     pub(super) fn record(&mut self, time: Duration) {
         let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
@@ -37,26 +37,26 @@ impl Times {
 #[derive(Default)]
 pub(super) struct Tally {
     /// Time from a connection's scheduled start to its first job.
-    pub(super) connects: Times,
+    pub(super) connects: DurationHistogram,
     /// Like `connects`, for miners that had been connected before.
-    pub(super) reconnects: Times,
+    pub(super) reconnects: DurationHistogram,
     /// Failed connection attempts by reason.
     pub(super) connect_failures: BTreeMap<String, u64>,
     /// Connections lost during the test, by reason.
     pub(super) disconnects: BTreeMap<String, u64>,
-    pub(super) sent: BTreeMap<Kind, u64>,
-    pub(super) verdicts: BTreeMap<(Kind, Verdict), u64>,
+    pub(super) sent: BTreeMap<ShareKind, u64>,
+    pub(super) results: BTreeMap<(ShareKind, ShareResult), u64>,
     /// Shares that had no response when the connection or the test ended.
-    pub(super) unanswered: BTreeMap<Kind, u64>,
+    pub(super) unanswered: BTreeMap<ShareKind, u64>,
     /// Shares that were due but never sent, because too many were in flight.
     pub(super) overdue: u64,
     /// Time from an accepted share's scheduled submission to its response.
-    pub(super) accepted: Times,
+    pub(super) accepted: DurationHistogram,
     /// Time from a rejected share's scheduled submission to its response.
-    pub(super) refused: Times,
+    pub(super) rejected: DurationHistogram,
     /// Time from a share's scheduled to its actual submission, for shares that only the generator
     /// delayed.
-    pub(super) lag: Times,
+    pub(super) lag: DurationHistogram,
     /// Indexed by the second, since the start, in which a share was due.
     pub(super) work: Vec<WorkReport>,
     pub(super) messages_in: u64,
@@ -65,19 +65,24 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    pub(super) fn answered(&mut self, kind: Kind, verdict: Verdict, took: Duration) {
-        let times = match verdict {
-            Verdict::Accepted => &mut self.accepted,
-            Verdict::Refused { .. } => &mut self.refused,
+    pub(super) fn record_response(
+        &mut self,
+        kind: ShareKind,
+        result: ShareResult,
+        latency: Duration,
+    ) {
+        let times = match result {
+            ShareResult::Accepted => &mut self.accepted,
+            ShareResult::Rejected { .. } => &mut self.rejected,
         };
-        times.record(took);
-        let has_room = self.verdicts.len() < REASONS_MAX;
-        let mut key = (kind, verdict);
-        let is_counted_apart = has_room || self.verdicts.contains_key(&key);
-        if !is_counted_apart && let Verdict::Refused { words, .. } = &mut key.1 {
-            *words = OTHER_REASONS.into();
+        times.record(latency);
+        let has_room = self.results.len() < REASONS_MAX;
+        let mut key = (kind, result);
+        let is_counted_apart = has_room || self.results.contains_key(&key);
+        if !is_counted_apart && let ShareResult::Rejected { message, .. } = &mut key.1 {
+            *message = OTHER_REASONS.into();
         }
-        *self.verdicts.entry(key).or_default() += 1;
+        *self.results.entry(key).or_default() += 1;
     }
 
     /// Counts the work of a valid share. All work after the first hour goes into one bucket.
@@ -93,7 +98,7 @@ impl Tally {
         *sum = sum.saturating_add(work);
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(super) fn merge(&mut self, other: &Self) {
         for (second, work) in (0..).zip(&other.work) {
             self.count_work(second, work.accepted, true);
             self.count_work(second, work.lost, false);
@@ -102,7 +107,7 @@ impl Tally {
             (&mut self.connects, &other.connects),
             (&mut self.reconnects, &other.reconnects),
             (&mut self.accepted, &other.accepted),
-            (&mut self.refused, &other.refused),
+            (&mut self.rejected, &other.rejected),
             (&mut self.lag, &other.lag),
         ] {
             // Both histograms auto-resize, so no value is out of range.
@@ -111,7 +116,7 @@ impl Tally {
         sum(&mut self.connect_failures, &other.connect_failures);
         sum(&mut self.disconnects, &other.disconnects);
         sum(&mut self.sent, &other.sent);
-        sum(&mut self.verdicts, &other.verdicts);
+        sum(&mut self.results, &other.results);
         sum(&mut self.unanswered, &other.unanswered);
         self.overdue += other.overdue;
         self.messages_in += other.messages_in;
@@ -138,31 +143,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pool_that_makes_up_reasons_fills_no_memory() {
+    fn distinct_reasons_are_bounded() {
         let mut tally = Tally::default();
         for number in 0..1_000 {
             count(&mut tally.disconnects, &format!("{number:x}"));
             // The code is part of the key, so each code has its own overflow entry.
-            let verdict = Verdict::Refused { code: Some(21), words: format!("{number:x}") };
-            tally.answered(Kind::Stale, verdict, Duration::from_micros(5));
+            let result = ShareResult::Rejected { code: Some(21), message: format!("{number:x}") };
+            tally.record_response(ShareKind::Stale, result, Duration::from_micros(5));
         }
         assert_eq!(tally.disconnects.len(), REASONS_MAX + 1);
-        assert_eq!(tally.verdicts.len(), REASONS_MAX + 1);
+        assert_eq!(tally.results.len(), REASONS_MAX + 1);
         let mut sums = Tally::default();
-        sums.add(&tally);
-        sums.add(&tally);
-        assert_eq!(sums.verdicts.values().sum::<u64>(), 2_000);
-        assert_eq!((sums.refused.0.len(), sums.refused.0.max()), (2_000, 5));
+        sums.merge(&tally);
+        sums.merge(&tally);
+        assert_eq!(sums.results.values().sum::<u64>(), 2_000);
+        assert_eq!((sums.rejected.0.len(), sums.rejected.0.max()), (2_000, 5));
     }
 
     #[test]
-    fn times_from_microseconds_to_an_hour_are_told_apart() {
+    fn histogram_resolves_microseconds_to_one_hour() {
         let (mut tally, mut sums) = (Tally::default(), Tally::default());
         for micros in [3, 6_000, 2_000_000, u64::MAX] {
-            let took = Duration::from_micros(micros);
-            tally.answered(Kind::Valid, Verdict::Accepted, took);
+            let latency = Duration::from_micros(micros);
+            tally.record_response(ShareKind::Valid, ShareResult::Accepted, latency);
         }
-        sums.add(&tally);
+        sums.merge(&tally);
         for (quantile, micros) in [(0.25, 3), (0.5, 6_000), (0.75, 2_000_000), (1.0, MICROS_MAX)] {
             let value = sums.accepted.0.value_at_quantile(quantile);
             assert!(value.abs_diff(micros) <= micros / 1_000, "{quantile}: {value}");

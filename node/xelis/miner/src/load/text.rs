@@ -1,21 +1,21 @@
 //! Normalizes external messages for counting and display.
 
-use crate::protocol::clean;
+use crate::protocol::sanitize;
 
 /// Replaces every number with `#`, removes control characters and truncates the text, so that
 /// messages that differ only in an age or a difficulty count as one reason.
-pub(super) fn without_numbers(text: &str) -> String {
-    let mut words = String::new();
+pub(super) fn mask_numbers(text: &str) -> String {
+    let mut masked = String::new();
     let mut was_digit = false;
-    for c in clean(text).chars() {
+    for c in sanitize(text).chars() {
         match c.is_ascii_digit() {
             true if was_digit => {}
-            true => words.push('#'),
-            false => words.push(c),
+            true => masked.push('#'),
+            false => masked.push(c),
         }
         was_digit = c.is_ascii_digit();
     }
-    words
+    masked
 }
 
 #[cfg(test)]
@@ -23,12 +23,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reasons_that_differ_in_numbers_are_one() {
-        let words = "stale share: the job is # blocks old, the limit is #";
+    fn reasons_that_differ_only_in_numbers_are_equal() {
+        let masked = "stale share: the job is # blocks old, the limit is #";
         for (age, grace) in [(4, 3), (120, 8)] {
             let text = format!("stale share: the job is {age} blocks old, the limit is {grace}");
-            assert_eq!(without_numbers(&text), words);
+            assert_eq!(mask_numbers(&text), masked);
         }
-        assert_eq!(without_numbers("\x1b[2J"), "[#J");
+        assert_eq!(mask_numbers("\x1b[2J"), "[#J");
     }
 }

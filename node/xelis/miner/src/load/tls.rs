@@ -49,7 +49,7 @@ impl LoadTls {
         let mut config = match &self.trust {
             Trust::Anything => builder
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(TakesAnything(provider)))
+                .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate(provider)))
                 .with_no_client_auth(),
             Trust::Pem(text) => {
                 builder.with_root_certificates(read_roots(text)?).with_no_client_auth()
@@ -77,9 +77,9 @@ fn read_roots(pem: &[u8]) -> Result<RootCertStore, Error> {
 
 /// Verifies that the server holds its certificate's key, but does not validate the certificate.
 #[derive(Debug)]
-struct TakesAnything(Arc<CryptoProvider>);
+struct AcceptAnyCertificate(Arc<CryptoProvider>);
 
-impl ServerCertVerifier for TakesAnything {
+impl ServerCertVerifier for AcceptAnyCertificate {
     fn verify_server_cert(
         &self,
         _certificate: &CertificateDer<'_>,
@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_work_is_refused_before_the_first_connection() {
+    fn invalid_tls_settings_are_rejected_before_connecting() {
         let tls = |trust, name: &str| LoadTls { trust, server_name: name.into() };
         assert!(tls(Trust::Anything, "127.0.0.1").open().is_ok());
         assert!(tls(Trust::Anything, "no name").open().is_err());

@@ -21,7 +21,7 @@ fn requests_are_compact_lines() {
 }
 
 #[test]
-fn jobs_are_read_in_every_spelling() {
+fn jobs_are_parsed_in_all_formats() {
     for (id, timestamp, algorithm) in [
         ("\"7f\"", "0000019726d97f49", "xel/v3"),
         ("\"7f\"", "19726d97f49", "xel/2"),
@@ -39,7 +39,7 @@ fn jobs_are_read_in_every_spelling() {
 }
 
 #[test]
-fn broken_jobs_are_refused_with_their_name() {
+fn malformed_job_error_includes_job_id() {
     for params in [
         format!(r#"["7f","","{HASH}","xel/v3"]"#),
         format!(r#"["7f","00000019726d97f49","{HASH}","xel/v3"]"#),
@@ -71,7 +71,7 @@ fn difficulties_are_whole_and_above_zero() {
 }
 
 #[test]
-fn answers_carry_the_pools_words() {
+fn responses_include_pool_error_message() {
     for (line, result) in [
         (r#"{"id":4,"result":true}"#, Ok(json!(true))),
         (r#"{"id":"4","result":true,"error":null}"#, Ok(json!(true))),
@@ -83,13 +83,13 @@ fn answers_carry_the_pools_words() {
         (r#"{"id":4,"error":[21,"Stale",null]}"#, Err("Stale")),
         (r#"{"id":4,"error":"no"}"#, Err("no")),
     ] {
-        let answer = Message::Answer(4, result.map_err(str::to_owned));
-        assert_eq!(parse(line), Ok(answer), "{line}");
+        let response = Message::Response(4, result.map_err(str::to_owned));
+        assert_eq!(parse(line), Ok(response), "{line}");
     }
 }
 
 #[test]
-fn everything_else_is_named_not_fatal() {
+fn unknown_and_malformed_messages_are_reported() {
     assert_eq!(
         parse(r#"{"id":1,"method":"mining.dance","params":[]}"#),
         Ok(Message::UnknownMethod("mining.dance".to_owned()))

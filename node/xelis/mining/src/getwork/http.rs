@@ -18,10 +18,12 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
-use raftpool_stratum::{Arrival, Handler, Place, Visitor, check_no_proxy_header};
+use raftpool_stratum::{
+    ConnectionInfo, ConnectionPermit, Handler, IncomingConnection, check_no_proxy_header,
+};
 use tokio_util::sync::CancellationToken;
 
-use super::routes::{GetworkDoor, getwork_router};
+use super::routes::{GetworkAcceptor, getwork_router};
 use crate::coin::Context;
 
 /// Size of a connection's buffer. The request head must fit into it.
@@ -29,24 +31,24 @@ const HEAD_BYTES_MAX: usize = 8 * 1024;
 
 /// Holds a connection's permit until its request is upgraded.
 #[derive(Clone)]
-pub(super) struct Seat {
-    place: Arc<Mutex<Option<Place>>>,
-    visitor: Visitor,
+pub(super) struct PendingConnection {
+    permit: Arc<Mutex<Option<ConnectionPermit>>>,
+    peer: ConnectionInfo,
 }
 
-impl Seat {
+impl PendingConnection {
     /// Takes the permit for the WebSocket session.
-    pub(super) fn take(&self) -> Option<Place> {
-        self.place.lock().take()
+    pub(super) fn take(&self) -> Option<ConnectionPermit> {
+        self.permit.lock().take()
     }
 
     /// Returns the connection info, or `None` if the permit has been taken.
-    pub(super) fn visitor(&self) -> Option<Visitor> {
-        (!self.is_taken()).then(|| self.visitor.clone())
+    pub(super) fn peer(&self) -> Option<ConnectionInfo> {
+        (!self.is_taken()).then(|| self.peer.clone())
     }
 
     fn is_taken(&self) -> bool {
-        self.place.lock().is_none()
+        self.permit.lock().is_none()
     }
 }
 
@@ -58,7 +60,7 @@ pub(crate) struct HttpPort {
 }
 
 impl Handler for HttpPort {
-    fn farewell(&self, message: &str) -> BytesMut {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         let response = format!(
             "HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain; charset=utf-8\r\n\
              content-length: {}\r\nconnection: close\r\n\r\n{message}",
@@ -67,10 +69,10 @@ impl Handler for HttpPort {
         response.as_str().into()
     }
 
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let remote = arrival.visitor.remote();
-            if let Err(reason) = self.serve_request(arrival).await {
+            let remote = incoming.info.remote();
+            if let Err(reason) = self.serve_request(incoming).await {
                 self.context.note_closed(remote, reason);
             }
         })
@@ -79,10 +81,10 @@ impl Handler for HttpPort {
 
 impl HttpPort {
     pub(crate) fn new(context: Arc<Context>) -> Self {
-        let door = GetworkDoor { context: context.clone() };
+        let acceptor = GetworkAcceptor { context: context.clone() };
         Self {
             drain: context.shutdown_signal(),
-            router: getwork_router(move || Some(door.clone())),
+            router: getwork_router(move || Some(acceptor.clone())),
             context,
         }
     }
@@ -93,23 +95,23 @@ impl HttpPort {
     /// # Errors
     ///
     /// Returns the disconnect reason, one of a small fixed set, if the connection was not upgraded.
-    async fn serve_request(&self, arrival: Arrival) -> Result<(), &'static str> {
-        let Arrival { stream, visitor, place, hello_until: until } = arrival;
-        let remote = visitor.remote();
-        let seat = Seat { place: Arc::new(Mutex::new(Some(place))), visitor };
+    async fn serve_request(&self, incoming: IncomingConnection) -> Result<(), &'static str> {
+        let IncomingConnection { stream, info: peer, permit, hello_until: deadline } = incoming;
+        let remote = peer.remote();
+        let pending = PendingConnection { permit: Arc::new(Mutex::new(Some(permit))), peer };
         let router = TowerToHyperService::new(self.router.clone());
-        let taken = seat.clone();
+        let shared_pending = pending.clone();
         let service = service_fn(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(ConnectInfo(remote));
-            request.extensions_mut().insert(taken.clone());
-            let answered = router.call(request);
+            request.extensions_mut().insert(shared_pending.clone());
+            let response_future = router.call(request);
             async move {
-                let mut answer = answered.await?;
-                if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
+                let mut response = response_future.await?;
+                if response.status() != StatusCode::SWITCHING_PROTOCOLS {
                     let close = HeaderValue::from_static("close");
-                    answer.headers_mut().insert(header::CONNECTION, close);
+                    response.headers_mut().insert(header::CONNECTION, close);
                 }
-                Ok::<_, Infallible>(answer)
+                Ok::<_, Infallible>(response)
             }
         });
         let connection = async {
@@ -123,12 +125,12 @@ impl HttpPort {
             Ok::<_, &'static str>(())
         };
         tokio::select! {
-            served = tokio::time::timeout_at(until, connection) => served.map_err(|_| "hello")??,
+            served = tokio::time::timeout_at(deadline, connection) => served.map_err(|_| "hello")??,
             () = self.drain.cancelled() => return Err("drained"),
             // No HTTP response can be sent before a request has arrived.
-            reason = seat.visitor.dismissed(), if !seat.is_taken() => return Err(reason),
+            reason = pending.peer.disconnect_requested(), if !pending.is_taken() => return Err(reason),
         }
-        match seat.is_taken() {
+        match pending.is_taken() {
             true => Ok(()),
             false => Err("no_websocket"),
         }

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn submissions_are_read_under_both_names_and_nothing_else_is() {
+    fn read_accepts_only_submissions_under_either_field_name() {
         for (text, work) in [
             (r#"{"miner_work":"00ff"}"#, Some("00ff")),
             (r#"{"block_template":"00ff"}"#, Some("00ff")),
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_the_daemons() {
+    fn responses_match_daemon_format() {
         assert_eq!(accepted(), r#""block_accepted""#);
         assert_eq!(rejected("a \"b\""), r#"{"block_rejected":"a \"b\""}"#);
     }

@@ -19,13 +19,13 @@ use axum::http::uri::Scheme;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use raftpool_stratum::login::{is_between_parts, is_difficulty, read_difficulty};
+use raftpool_stratum::login::{is_difficulty, is_password_separator, read_difficulty};
 use raftpool_stratum::{
-    Client, Grant, Refusal, RefusalKind, StratumServer, TOO_MANY_REQUESTS, clean_agent,
+    Client, Grant, RejectionKind, RequestRejection, StratumServer, TOO_MANY_REQUESTS, clean_agent,
 };
 use tokio::time::Instant;
 
-use super::http::Seat;
+use super::http::PendingConnection;
 use super::session::Session;
 use super::socket::Socket;
 use crate::coin::Context;
@@ -41,7 +41,7 @@ const ONE_REQUEST: &str = "only one request per connection is allowed";
 
 /// Accepts getwork connections for a running server.
 #[derive(Clone)]
-pub struct GetworkDoor {
+pub struct GetworkAcceptor {
     pub(super) context: Arc<Context>,
 }
 
@@ -54,13 +54,13 @@ struct ConnectRequest<'a> {
     agent: String,
     is_encrypted: bool,
     /// `None` if the connection has no permit yet.
-    seat: Option<Seat>,
+    pending: Option<PendingConnection>,
 }
 
-impl GetworkDoor {
+impl GetworkAcceptor {
     /// Returns the acceptor for `server`, or `None` if it serves another coin. Connections are
     /// rejected once the server shuts down.
-    pub fn of(server: &StratumServer) -> Option<Self> {
+    pub fn from_server(server: &StratumServer) -> Option<Self> {
         server.context().map(|context| Self { context })
     }
 }
@@ -70,28 +70,32 @@ impl GetworkDoor {
 /// The router requires upgradable connections and the remote address as `ConnectInfo<SocketAddr>`.
 /// Requests received over TLS must have [`Scheme::HTTPS`] in their extensions.
 pub fn getwork_router(
-    find: impl Fn() -> Option<GetworkDoor> + Clone + Send + Sync + 'static,
+    get_acceptor: impl Fn() -> Option<GetworkAcceptor> + Clone + Send + Sync + 'static,
 ) -> Router {
     let connect =
         move |ConnectInfo(remote): ConnectInfo<SocketAddr>,
               path: Result<Path<(String, String)>, PathRejection>,
               query: Result<Query<Vec<(String, String)>>, QueryRejection>,
               scheme: Option<Extension<Scheme>>,
-              seat: Option<Extension<Seat>>,
+              pending: Option<Extension<PendingConnection>>,
               headers: HeaderMap,
               upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>| {
-            let door = find().filter(|door| !door.context.is_shutting_down());
+            let acceptor = get_acceptor().filter(|acceptor| !acceptor.context.is_shutting_down());
             async move {
-                let Some(door) = door else {
-                    return refuse(
+                let Some(acceptor) = acceptor else {
+                    return error_response(
                         StatusCode::SERVICE_UNAVAILABLE,
                         "this node is not serving miners at the moment, use another node",
                     );
                 };
                 let (path, query) = match (path, query) {
                     (Ok(Path(path)), Ok(Query(query))) => (path, query),
-                    (Err(rejection), _) => return door.malformed(remote, rejection.body_text()),
-                    (_, Err(rejection)) => return door.malformed(remote, rejection.body_text()),
+                    (Err(rejection), _) => {
+                        return acceptor.malformed(remote, rejection.body_text());
+                    }
+                    (_, Err(rejection)) => {
+                        return acceptor.malformed(remote, rejection.body_text());
+                    }
                 };
                 let agent = headers.get(header::USER_AGENT);
                 let agent = agent.and_then(|agent| agent.to_str().ok());
@@ -103,15 +107,15 @@ pub fn getwork_router(
                     query: with_bearer(query, &headers),
                     agent: clean_agent(agent.unwrap_or("getwork")),
                     is_encrypted: is_https,
-                    seat: seat.map(|Extension(seat)| seat),
+                    pending: pending.map(|Extension(pending)| pending),
                 };
-                door.connect(request, upgrade)
+                acceptor.connect(request, upgrade)
             }
         };
     Router::new().route("/getwork/{address}/{worker}", get(connect))
 }
 
-impl GetworkDoor {
+impl GetworkAcceptor {
     fn connect(
         self,
         request: ConnectRequest<'_>,
@@ -119,37 +123,37 @@ impl GetworkDoor {
     ) -> Response {
         let remote = request.remote;
         if !self.context.allows_request(remote) {
-            self.context.note_rejected_request(remote, RefusalKind::TooMany, TOO_MANY_REQUESTS);
-            return refuse(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
+            self.context.note_rejected_request(remote, RejectionKind::TooMany, TOO_MANY_REQUESTS);
+            return error_response(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
         }
         if request.worker.chars().count() > WORKER_CHARS_MAX {
             let message = format!("the worker name is longer than {WORKER_CHARS_MAX} characters");
             return self.malformed(remote, message);
         }
-        let (visitor, place) = match request.seat.as_ref().map(Seat::visitor) {
-            Some(Some(visitor)) => (visitor, None),
-            Some(None) => return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST),
+        let (peer, permit) = match request.pending.as_ref().map(PendingConnection::peer) {
+            Some(Some(peer)) => (peer, None),
+            Some(None) => return error_response(StatusCode::BAD_REQUEST, ONE_REQUEST),
             None => match self.context.admit(remote, request.is_encrypted) {
-                Ok((visitor, place)) => (visitor, Some(place)),
-                Err(message) => return refuse(StatusCode::SERVICE_UNAVAILABLE, message),
+                Ok((peer, permit)) => (peer, Some(permit)),
+                Err(message) => return error_response(StatusCode::SERVICE_UNAVAILABLE, message),
             },
         };
         let (worker, password) = login_of_request(request.worker, &request.query);
-        let granted =
-            self.context.authorize(request.address, Some(worker), Some(&password), &visitor);
+        let granted = self.context.authorize(request.address, Some(worker), Some(&password), &peer);
         let grant = match granted {
             Ok(grant) => grant,
-            Err(refusal) => {
-                self.context.note_rejected_login(remote, &refusal);
-                return refuse(status_of(&refusal), refusal.message);
+            Err(rejection) => {
+                self.context.note_rejected_login(remote, &rejection);
+                return error_response(status_of(&rejection), rejection.message);
             }
         };
         let upgrade = match upgrade {
             Ok(upgrade) => upgrade,
             Err(rejection) => return rejection.into_response(),
         };
-        let Some(place) = place.or_else(|| request.seat.and_then(|seat| seat.take())) else {
-            return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST);
+        let Some(permit) = permit.or_else(|| request.pending.and_then(|pending| pending.take()))
+        else {
+            return error_response(StatusCode::BAD_REQUEST, ONE_REQUEST);
         };
         let agent = request.agent;
         // Taken before the upgrade, so that a shutdown waits for this connection.
@@ -162,16 +166,16 @@ impl GetworkDoor {
             .max_write_buffer_size(WRITE_BYTES_MAX)
             .on_upgrade(move |socket| async move {
                 let open = |client: &Arc<_>| self.open(client, grant, agent, socket);
-                let served = self.context.clone();
+                let context = self.context.clone();
                 // The miner is already authorized, so it needs no time for a handshake.
-                served.serve(visitor, place, Instant::now(), open).await;
+                context.serve(peer, permit, Instant::now(), open).await;
                 drop(token);
             })
     }
 
     fn malformed(&self, remote: SocketAddr, message: String) -> Response {
-        self.context.note_rejected_request(remote, RefusalKind::Malformed, &message);
-        refuse(StatusCode::BAD_REQUEST, message)
+        self.context.note_rejected_request(remote, RejectionKind::Malformed, &message);
+        error_response(StatusCode::BAD_REQUEST, message)
     }
 
     fn open(
@@ -185,7 +189,7 @@ impl GetworkDoor {
             self.context.note_remark(client.remote(), remark);
         }
         client.set_agent(agent);
-        grant.take_effect(client, GETWORK);
+        grant.apply(client, GETWORK);
         Socket::new(socket, Session::new(client.clone()))
     }
 }
@@ -198,8 +202,10 @@ pub(crate) fn login_of_request<'a>(
     let mut parts: Vec<String> = Vec::new();
     let begins_with_digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
     let name = match worker.rsplit_once('+') {
-        Some((name, wanted)) if begins_with_digit(wanted) && read_difficulty(wanted).is_some() => {
-            parts.push(format!("d={wanted}"));
+        Some((name, requested))
+            if begins_with_digit(requested) && read_difficulty(requested).is_some() =>
+        {
+            parts.push(format!("d={requested}"));
             name
         }
         _ => worker,
@@ -209,7 +215,7 @@ pub(crate) fn login_of_request<'a>(
         // Replace separators, so that a query parameter cannot inject other password options.
         _ => match read_difficulty(value).filter(|_| is_difficulty(key)) {
             Some(difficulty) => format!("{key}={difficulty}"),
-            None => format!("{key}={value}").replace(is_between_parts, "?"),
+            None => format!("{key}={value}").replace(is_password_separator, "?"),
         },
     }));
     (name, parts.join(";"))
@@ -231,14 +237,14 @@ fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(St
 }
 
 /// Returns 400 for client errors, which are not worth retrying, and 503 otherwise.
-fn status_of(refusal: &Refusal) -> StatusCode {
-    if refusal.is_unauthorized() {
+fn status_of(rejection: &RequestRejection) -> StatusCode {
+    if rejection.is_unauthorized() {
         StatusCode::BAD_REQUEST
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     }
 }
 
-fn refuse(status: StatusCode, reason: impl Into<String>) -> Response {
+fn error_response(status: StatusCode, reason: impl Into<String>) -> Response {
     (status, reason.into()).into_response()
 }

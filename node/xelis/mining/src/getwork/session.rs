@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use axum::extract::ws::Message;
-use raftpool_stratum::{Client, MalformedLines, Next, Refusal, RefusalKind};
+use raftpool_stratum::{Client, MalformedLines, Next, RejectionKind, RequestRejection};
 
 use super::messages;
 use crate::coin::Context;
 use crate::jobs::Job;
 use crate::work::Work;
-use crate::works::{ReturnedWork, Works};
+use crate::work_tracker::{SubmittedWork, WorkTracker};
 
 /// The session of an authorized miner.
 pub(crate) struct Session {
     client: Arc<Client>,
-    works: Works,
+    work_tracker: WorkTracker,
     malformed_messages: MalformedLines,
     needs_job: bool,
 }
@@ -22,7 +22,7 @@ pub(crate) struct Session {
 impl Session {
     pub(crate) fn new(client: Arc<Client>) -> Self {
         Self {
-            works: Works::new(client.clone()),
+            work_tracker: WorkTracker::new(client.clone()),
             client,
             malformed_messages: MalformedLines::default(),
             needs_job: false,
@@ -39,9 +39,9 @@ impl Session {
         let Some(work) = messages::read(text) else {
             return self.malformed(context);
         };
-        let returned = ReturnedWork { work: Work::from_hex(&work), claimed_hash: None };
-        if let Err(refusal) = self.works.submit(returned, context) {
-            self.answer(Err(refusal), out);
+        let submitted = SubmittedWork { work: Work::from_hex(&work), claimed_hash: None };
+        if let Err(rejection) = self.work_tracker.submit(submitted, context) {
+            self.write_response(Err(rejection), out);
         }
         Next::Continue
     }
@@ -49,7 +49,7 @@ impl Session {
     /// Counts a message that is not a submission.
     pub(super) fn malformed(&mut self, context: &Context) -> Next {
         let detail = "the message is not a share submission";
-        context.note_rejected_request(self.client.remote(), RefusalKind::Malformed, detail);
+        context.note_rejected_request(self.client.remote(), RejectionKind::Malformed, detail);
         if self.malformed_messages.note(context.malformed_lines_max()) {
             return Next::Close("malformed");
         }
@@ -57,17 +57,21 @@ impl Session {
     }
 
     /// Writes the response to a share.
-    pub(crate) fn answer(&mut self, result: Result<(), Refusal>, out: &mut Vec<Message>) {
+    pub(crate) fn write_response(
+        &mut self,
+        result: Result<(), RequestRejection>,
+        out: &mut Vec<Message>,
+    ) {
         self.needs_job = true;
         out.push(Message::text(match result {
             Ok(()) => messages::accepted(),
-            Err(refusal) => messages::rejected(&refusal.message),
+            Err(rejection) => messages::rejected(&rejection.message),
         }));
     }
 
     /// Writes a job with a unique extra nonce.
     pub(crate) fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut Vec<Message>) {
-        let Some((work, difficulty)) = self.works.draw(job, context) else {
+        let Some((work, difficulty)) = self.work_tracker.issue(job, context) else {
             return;
         };
         self.needs_job = false;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use futures_util::SinkExt;
-use raftpool_stratum::{Answer, Dialect, Next};
+use raftpool_stratum::{Dialect, Next, ShareResponse};
 use tokio_tungstenite::tungstenite;
 
 use super::session::Session;
@@ -16,7 +16,7 @@ use crate::jobs::Job;
 
 /// Time to wait for the miner's close frame. Closing a socket with unread input would discard the
 /// data written last.
-const GOODBYE_WAIT: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Maximum size of the reason in a close frame (RFC 6455, 5.5: 125 bytes including the code).
 const CLOSE_BYTES_MAX: usize = 123;
@@ -26,12 +26,12 @@ pub(crate) struct Socket {
     socket: WebSocket,
     session: Session,
     out: Vec<Message>,
-    last_word: Option<String>,
+    close_message: Option<String>,
 }
 
 impl Socket {
     pub(crate) fn new(socket: WebSocket, session: Session) -> Self {
-        Self { socket, session, out: Vec::new(), last_word: None }
+        Self { socket, session, out: Vec::new(), close_message: None }
     }
 }
 
@@ -51,20 +51,20 @@ impl Dialect<Xelis> for Socket {
         self.socket.recv().await
     }
 
-    fn take(&mut self, message: Self::Input, context: &Context) -> Next {
+    fn handle_input(&mut self, message: Self::Input, context: &Context) -> Next {
         match message {
             Some(Ok(Message::Text(text))) => self.session.text(&text, context, &mut self.out),
             Some(Ok(Message::Binary(_))) => self.session.malformed(context),
             // The library responds to pings automatically.
             Some(Ok(Message::Ping(_) | Message::Pong(_))) => Next::Continue,
             Some(Ok(Message::Close(_))) | None => Next::Close("client"),
-            Some(Err(error)) => match reason_of(&error) {
+            Some(Err(error)) => match websocket_error(&error) {
                 Some(tungstenite::Error::Capacity(_)) => {
-                    self.last_word("the message is too long");
+                    self.close_message("the message is too long");
                     Next::Close("oversized")
                 }
                 Some(tungstenite::Error::Utf8(_)) => {
-                    self.last_word("the message is not text");
+                    self.close_message("the message is not text");
                     Next::Close("binary")
                 }
                 _ => Next::Close("client"),
@@ -72,8 +72,8 @@ impl Dialect<Xelis> for Socket {
         }
     }
 
-    fn answer(&mut self, answer: Answer) {
-        self.session.answer(answer.result, &mut self.out);
+    fn response(&mut self, response: ShareResponse) {
+        self.session.write_response(response.result, &mut self.out);
     }
 
     fn job(&mut self, job: &Arc<Job>, context: &Context) {
@@ -84,8 +84,8 @@ impl Dialect<Xelis> for Socket {
         self.out.push(Message::Ping(axum::body::Bytes::new()));
     }
 
-    fn last_word(&mut self, message: &str) {
-        self.last_word = Some(message.to_owned());
+    fn close_message(&mut self, message: &str) {
+        self.close_message = Some(message.to_owned());
     }
 
     async fn flush(&mut self) -> io::Result<()> {
@@ -104,16 +104,16 @@ impl Dialect<Xelis> for Socket {
             "oversized" => close_code::SIZE,
             _ => close_code::POLICY,
         };
-        let reason = self.last_word.take().unwrap_or_else(|| reason.to_owned());
+        let reason = self.close_message.take().unwrap_or_else(|| reason.to_owned());
         let reason = &reason[..reason.floor_char_boundary(CLOSE_BYTES_MAX)];
         let frame = CloseFrame { code, reason: reason.to_owned().into() };
         if self.socket.send(Message::Close(Some(frame))).await.is_ok() {
-            let goodbye = async { while let Some(Ok(_)) = self.socket.recv().await {} };
-            let _ = tokio::time::timeout(GOODBYE_WAIT, goodbye).await;
+            let drain = async { while let Some(Ok(_)) = self.socket.recv().await {} };
+            let _ = tokio::time::timeout(CLOSE_TIMEOUT, drain).await;
         }
     }
 }
 
-fn reason_of(error: &axum::Error) -> Option<&tungstenite::Error> {
+fn websocket_error(error: &axum::Error) -> Option<&tungstenite::Error> {
     error.source()?.downcast_ref()
 }

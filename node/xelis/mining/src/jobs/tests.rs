@@ -1,10 +1,11 @@
 use tokio_util::sync::CancellationToken;
 
 use super::*;
-use crate::templates::{Pace, follow};
+use crate::templates::{JobIntervals, follow};
 use crate::testing;
 
-const PACE: Pace = Pace { refresh: Duration::from_secs(15), same_tips: Duration::from_secs(1) };
+const PACE: JobIntervals =
+    JobIntervals { refresh: Duration::from_secs(15), same_tips: Duration::from_secs(1) };
 
 fn template(height: u64, transactions: u8) -> Arc<Template> {
     testing::template(height, 1_000_000 + height, transactions)
@@ -16,7 +17,7 @@ async fn next_of<T: Clone>(cell: &mut watch::Receiver<Option<T>>) -> T {
 }
 
 #[test]
-fn jobs_are_found_by_number_until_no_block_on_them_could_be_paid() {
+fn jobs_are_kept_until_too_old_for_a_block() {
     let board = JobBoard::new(7, [1; 32]);
     assert!(board.newest().is_none() && board.find(0).is_none());
     for height in 100..=124 {
@@ -37,7 +38,7 @@ fn jobs_are_found_by_number_until_no_block_on_them_could_be_paid() {
 }
 
 #[test]
-fn a_lower_height_after_a_reorder_makes_nothing_late() {
+fn lower_height_after_reorg_does_not_make_jobs_late() {
     let board = JobBoard::new(7, [1; 32]);
     board.publish(template(100, 0), 5);
     board.publish(template(99, 0), 5);
@@ -46,7 +47,7 @@ fn a_lower_height_after_a_reorder_makes_nothing_late() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn new_tips_go_out_at_once_and_new_transactions_wait() {
+async fn new_tips_publish_immediately_and_new_transactions_wait() {
     let board = Arc::new(JobBoard::new(7, [1; 32]));
     let (sender, receiver) = watch::channel(None);
     let stop = CancellationToken::new();
@@ -87,18 +88,18 @@ async fn new_tips_go_out_at_once_and_new_transactions_wait() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_job_is_earlier_than_its_newest_parent() {
+async fn job_is_never_earlier_than_latest_parent() {
     let board = Arc::new(JobBoard::new(7, [1; 32]));
-    let mut wanted = board.wanted_parents();
+    let mut parents_rx = board.subscribe_parents();
     let (sender, receiver) = watch::channel(Some(template(100, 0)));
     let stop = CancellationToken::new();
     let task = tokio::spawn(follow(board.clone(), receiver, PACE, stop.clone()));
     let mut jobs = board.subscribe();
 
     // The latest parent's timestamp is 1.9 s ahead. The job waits for the daemon's response.
-    let parents = next_of(&mut wanted).await;
+    let parents = next_of(&mut parents_rx).await;
     assert!(board.newest().is_none());
-    parents.note_latest(1_000_100 + 1_900);
+    parents.set_latest(1_000_100 + 1_900);
     let first = next_of(&mut jobs).await;
     assert_eq!(first.timestamp_ms, 1_000_100 + 1_900);
     // A second later the transactions change, with the same parents and the clock still behind.
@@ -110,12 +111,15 @@ async fn no_job_is_earlier_than_its_newest_parent() {
     sender.send_replace(Some(template(101, 0)));
     let early = next_of(&mut jobs).await;
     assert_eq!(early.timestamp_ms, 1_000_101);
-    let answered = Instant::now();
-    let parents = wanted.borrow_and_update().clone().unwrap();
-    parents.note_latest(1_000_101 + 1_500);
-    let right = next_of(&mut jobs).await;
-    assert_eq!((right.timestamp_ms, answered.elapsed()), (1_000_101 + 1_500, Duration::ZERO));
-    assert_eq!(right.template.height, 101);
+    let responded_at = Instant::now();
+    let parents = parents_rx.borrow_and_update().clone().unwrap();
+    parents.set_latest(1_000_101 + 1_500);
+    let corrected = next_of(&mut jobs).await;
+    assert_eq!(
+        (corrected.timestamp_ms, responded_at.elapsed()),
+        (1_000_101 + 1_500, Duration::ZERO)
+    );
+    assert_eq!(corrected.template.height, 101);
 
     // Once the clock has passed the parent's timestamp, jobs use the clock again.
     let refreshed = next_of(&mut jobs).await;
@@ -125,7 +129,7 @@ async fn no_job_is_earlier_than_its_newest_parent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_board_is_forsaken_only_while_no_template_comes_at_all() {
+async fn feed_is_stalled_only_while_no_template_arrives() {
     let board = Arc::new(JobBoard::new(7, [1; 32]));
     let (sender, receiver) = watch::channel(Some(template(100, 0)));
     let stop = CancellationToken::new();
@@ -134,23 +138,23 @@ async fn a_board_is_forsaken_only_while_no_template_comes_at_all() {
     jobs.changed().await.unwrap();
     // The chain does not advance, but a daemon keeps supplying the same template.
     for _ in 0..3 {
-        tokio::time::sleep(SILENCE_MAX - Duration::from_secs(1)).await;
-        assert!(!board.is_forsaken());
+        tokio::time::sleep(TEMPLATE_TIMEOUT - Duration::from_secs(1)).await;
+        assert!(!board.is_feed_stalled());
         sender.send_replace(Some(template(100, 0)));
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-    tokio::time::sleep(SILENCE_MAX + Duration::from_secs(1)).await;
-    assert!(board.is_forsaken(), "jobs are refreshed, but nobody knows the chain");
+    tokio::time::sleep(TEMPLATE_TIMEOUT + Duration::from_secs(1)).await;
+    assert!(board.is_feed_stalled(), "jobs are refreshed, but nobody knows the chain");
     sender.send_replace(Some(template(200, 0)));
     jobs.mark_unchanged();
     jobs.changed().await.unwrap();
-    assert!(!board.is_forsaken());
+    assert!(!board.is_feed_stalled());
     stop.cancel();
     task.await.unwrap();
 }
 
 #[test]
-fn a_job_keeps_the_difficulty_it_was_sent_with() {
+fn job_keeps_difficulty_it_was_sent_with() {
     let mut sent = SentJobs::default();
     assert_eq!(sent.difficulty_of(5), None);
     assert!(sent.sent(5, 100, 1));
@@ -164,7 +168,7 @@ fn a_job_keeps_the_difficulty_it_was_sent_with() {
 }
 
 #[test]
-fn changes_before_the_oldest_known_job_are_forgotten() {
+fn difficulty_changes_before_oldest_job_are_dropped() {
     let mut sent = SentJobs::default();
     for job in 1..=1_000 {
         sent.sent(job, job, job.saturating_sub(10));

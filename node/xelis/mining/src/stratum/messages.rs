@@ -8,7 +8,7 @@
 use bytes::{BufMut, BytesMut};
 use raftpool_ledger::text::WORKER_CHARS_MAX;
 use raftpool_stratum::login::split_scheme;
-use raftpool_stratum::{Refusal, RequestId, clean_agent, put_json};
+use raftpool_stratum::{RequestId, RequestRejection, clean_agent, put_json};
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, Value};
 
@@ -37,7 +37,7 @@ pub(crate) enum Call {
     Submit(Result<Submission, &'static str>),
     Ping,
     /// A message that requires no action. The response is `true` if it has an ID.
-    Harmless,
+    NoOp,
     /// A message that never gets a response.
     Ignored,
     Unknown(String),
@@ -97,7 +97,7 @@ fn call(method: &str, params: &[Value]) -> Call {
         | "mining.configure"
         | "mining.suggest_difficulty"
         | "mining.get_transactions"
-        | "eth_submitHashrate" => Call::Harmless,
+        | "eth_submitHashrate" => Call::NoOp,
         _ => Call::Unknown(method.chars().take(64).collect()),
     }
 }
@@ -169,13 +169,13 @@ pub(crate) fn write_result(
 }
 
 /// Appends an error response. The error is an object, because an array breaks at least one miner.
-pub(crate) fn write_refusal(out: &mut BytesMut, id: &RequestId, refusal: &Refusal) {
+pub(crate) fn write_error(out: &mut BytesMut, id: &RequestId, rejection: &RequestRejection) {
     out.put_slice(b"{\"id\":");
     out.put_slice(id.as_bytes());
     out.put_slice(b",\"result\":null,\"error\":{\"code\":");
-    put_json(out, &refusal.code);
+    put_json(out, &rejection.code);
     out.put_slice(b",\"message\":");
-    put_json(out, &refusal.message);
+    put_json(out, &rejection.message);
     out.put_slice(b",\"data\":null}}\n");
 }
 

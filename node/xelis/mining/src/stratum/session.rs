@@ -7,12 +7,12 @@ use std::time::Duration;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Answer, Client, LinePacing, LineSession, MalformedLines, Next, Protocol, Refusal, RefusalKind,
-    RequestId, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, LinePacing, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
+    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Xelis};
-use crate::jobs::{Job, NoSuchJob, SentJobs};
+use crate::jobs::{Job, JobLookupError, SentJobs};
 use crate::listeners::loses_lines;
 use crate::spelling::Spelling;
 use crate::stratum::messages::{self, Call, Level, Request};
@@ -40,12 +40,12 @@ pub(crate) struct Session {
     early_requests: u32,
     sent: SentJobs,
     /// Set for miners that may lose a difficulty message.
-    is_forgetful: bool,
+    resends_difficulty: bool,
     has_job: bool,
     /// Warnings for the miner's user, written after a job.
     remarks: Vec<String>,
     /// Whether the user was warned that all rigs on this connection count as one worker.
-    is_told_of_rigs: bool,
+    warned_about_rigs: bool,
 }
 
 impl LineSession<Xelis> for Session {
@@ -70,18 +70,18 @@ impl LineSession<Xelis> for Session {
             self.early_requests += 1;
             if self.early_requests > context.requests_before_authorization_max() {
                 let message = "too many requests before authorization";
-                self.refuse_line(RefusalKind::TooMany, message, context, out);
+                self.reject_line(RejectionKind::TooMany, message, context, out);
                 return Next::Close("chatty");
             }
             if !context.allows_request(self.client.remote()) {
-                self.refuse_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
+                self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
                 return Next::Close(TOO_FAST);
             }
         }
         match messages::parse(line) {
             Ok(Request { id, call }) => self.request(id, call, context, out),
-            Err(problem) => {
-                self.refuse_line(RefusalKind::Malformed, problem, context, out);
+            Err(error) => {
+                self.reject_line(RejectionKind::Malformed, error, context, out);
                 if self.malformed_lines.note(context.malformed_lines_max()) {
                     return Next::Close("malformed");
                 }
@@ -90,8 +90,8 @@ impl LineSession<Xelis> for Session {
         }
     }
 
-    fn answer(&self, Answer { id, result }: Answer, out: &mut BytesMut) {
-        self.write_answer(&id, result, out);
+    fn response(&self, ShareResponse { id, result }: ShareResponse, out: &mut BytesMut) {
+        self.write_result(&id, result, out);
     }
 
     /// Writes a job, preceded by its difficulty if that has changed or the miner may have lost it.
@@ -100,7 +100,7 @@ impl LineSession<Xelis> for Session {
             return;
         };
         let oldest_known = context.coin().jobs.oldest_number();
-        if self.sent.sent(job.number, difficulty, oldest_known) || self.is_forgetful {
+        if self.sent.sent(job.number, difficulty, oldest_known) || self.resends_difficulty {
             messages::write_set_difficulty(out, difficulty);
         }
         out.extend_from_slice(job.frame(self.spelling));
@@ -119,8 +119,8 @@ impl LineSession<Xelis> for Session {
         messages::write_ping(out);
     }
 
-    fn last_word(&self, message: &str, out: &mut BytesMut) {
-        messages::write_refusal(out, &RequestId::null(), &Refusal::other(message));
+    fn close_message(&self, message: &str, out: &mut BytesMut) {
+        messages::write_error(out, &RequestId::null(), &RequestRejection::other(message));
     }
 
     fn pacing(&self) -> Option<LinePacing> {
@@ -140,17 +140,22 @@ impl Session {
             malformed_lines: MalformedLines::default(),
             early_requests: 0,
             sent: SentJobs::default(),
-            is_forgetful: false,
+            resends_difficulty: false,
             has_job: false,
             remarks: Vec::new(),
-            is_told_of_rigs: false,
+            warned_about_rigs: false,
         }
     }
 
-    fn write_answer(&self, id: &RequestId, result: Result<(), Refusal>, out: &mut BytesMut) {
+    fn write_result(
+        &self,
+        id: &RequestId,
+        result: Result<(), RequestRejection>,
+        out: &mut BytesMut,
+    ) {
         match result {
             Ok(()) => messages::write_result(out, id, &true, self.wants_error_null),
-            Err(refusal) => messages::write_refusal(out, id, &refusal),
+            Err(rejection) => messages::write_error(out, id, &rejection),
         }
     }
 
@@ -167,52 +172,63 @@ impl Session {
             }
             Call::Authorize { user, worker, password } => {
                 let result = self.authorize(&user, worker.as_deref(), password.as_deref(), context);
-                let refused = result.as_ref().err();
-                let closes = refused.and_then(|refusal| self.note_refusal(refusal, context));
-                self.write_answer(&id, result, out);
+                let error = result.as_ref().err();
+                let close_reason =
+                    error.and_then(|rejection| self.record_rejected_login(rejection, context));
+                self.write_result(&id, result, out);
                 self.remarks(out);
-                if let Some(reason) = closes {
+                if let Some(reason) = close_reason {
                     return Next::Close(reason);
                 }
             }
             Call::Submit(submission) => {
                 let submitted = self.submit(&id, submission, context);
-                if let Err(refusal) = submitted {
-                    messages::write_refusal(out, &id, &refusal);
+                if let Err(rejection) = submitted {
+                    messages::write_error(out, &id, &rejection);
                 }
                 self.remarks(out);
             }
             Call::Ping => messages::write_pong(out, &id),
             Call::Ignored => {}
-            Call::Harmless if id.is_null() => {}
-            Call::Harmless => messages::write_result(out, &id, &true, self.wants_error_null),
+            Call::NoOp if id.is_null() => {}
+            Call::NoOp => messages::write_result(out, &id, &true, self.wants_error_null),
             Call::Unknown(_) if id.is_null() => {}
             Call::Unknown(method) => {
-                let refusal = Refusal::other(format!("unknown method `{method}`"));
-                messages::write_refusal(out, &id, &refusal);
+                let rejection = RequestRejection::other(format!("unknown method `{method}`"));
+                messages::write_error(out, &id, &rejection);
             }
         }
         Next::Continue
     }
 
     /// Rejects a line without handling it as a request.
-    fn refuse_line(&self, kind: RefusalKind, words: &str, context: &Context, out: &mut BytesMut) {
-        context.note_rejected_request(self.client.remote(), kind, words);
-        messages::write_refusal(out, &RequestId::null(), &Refusal::other(words));
+    fn reject_line(
+        &self,
+        kind: RejectionKind,
+        message: &str,
+        context: &Context,
+        out: &mut BytesMut,
+    ) {
+        context.note_rejected_request(self.client.remote(), kind, message);
+        messages::write_error(out, &RequestId::null(), &RequestRejection::other(message));
     }
 
     /// Records a rejected login, and returns a close reason if the connection must be closed.
     ///
     /// An authorized connection is never closed for this, because that would disconnect all miners
     /// behind a proxy.
-    fn note_refusal(&mut self, refusal: &Refusal, context: &Context) -> Option<&'static str> {
-        let is_too_often = context.note_rejected_login(self.client.remote(), refusal);
+    fn record_rejected_login(
+        &mut self,
+        rejection: &RequestRejection,
+        context: &Context,
+    ) -> Option<&'static str> {
+        let exceeds_limit = context.note_rejected_login(self.client.remote(), rejection);
         if self.client.is_authorized() {
             return None;
         }
         self.authorize_failures += 1;
-        let is_too_often = is_too_often || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
-        refusal.closes.or_else(|| is_too_often.then_some("unauthorized"))
+        let exceeds_limit = exceeds_limit || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
+        rejection.closes.or_else(|| exceeds_limit.then_some("unauthorized"))
     }
 
     fn subscribe(
@@ -227,18 +243,18 @@ impl Session {
         self.client.set_agent(agent.into());
         match context.coin().jobs.choose_spelling(algorithms) {
             Ok(spelling) => self.spelling = spelling,
-            Err(problem) => {
+            Err(error) => {
                 context.note_rejected_request(
                     self.client.remote(),
-                    RefusalKind::Algorithm,
-                    &problem,
+                    RejectionKind::Algorithm,
+                    &error,
                 );
-                messages::write_refusal(out, id, &Refusal::other(&problem));
-                messages::write_print(out, Level::Error, &problem);
+                messages::write_error(out, id, &RequestRejection::other(&error));
+                messages::write_print(out, Level::Error, &error);
                 return;
             }
         }
-        self.is_forgetful = loses_lines(agent);
+        self.resends_difficulty = loses_lines(agent);
         self.wants_error_null = agent.to_ascii_lowercase().contains("nicehash");
         self.is_subscribed = true;
         let extra_nonce = hex::encode(self.extra_nonce);
@@ -254,15 +270,15 @@ impl Session {
         worker: Option<&str>,
         password: Option<&str>,
         context: &Context,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestRejection> {
         if let Some(remarks) = context.authorize_again(user, worker, password, &self.client) {
             self.remarks.extend(remarks?);
             self.remarks.truncate(REMARKS_MAX);
             return Ok(());
         }
-        let mut grant = context.authorize(user, worker, password, self.client.visitor())?;
+        let mut grant = context.authorize(user, worker, password, self.client.info())?;
         self.remarks.append(&mut grant.remarks);
-        grant.take_effect(&self.client, Protocol::STRATUM);
+        grant.apply(&self.client, Protocol::STRATUM);
         Ok(())
     }
 
@@ -271,27 +287,26 @@ impl Session {
         id: &RequestId,
         submission: Result<messages::Submission, &'static str>,
         context: &Context,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestRejection> {
         if !self.is_ready() {
             let message = "subscribe and authorize before sending shares";
             return Err(context.reject(&self.client, RejectReason::Unauthorized, message));
         }
         let submission = submission
-            .map_err(|problem| context.reject(&self.client, RejectReason::Malformed, problem))?;
+            .map_err(|error| context.reject(&self.client, RejectReason::Malformed, error))?;
         if let Some(sender) = &submission.sender {
             let checked = self.client.check_sender(sender);
-            let other_rig = checked.map_err(|problem| {
-                context.reject(&self.client, RejectReason::Unauthorized, problem)
-            })?;
-            if !self.is_told_of_rigs {
-                self.is_told_of_rigs = other_rig.is_some();
+            let other_rig = checked
+                .map_err(|error| context.reject(&self.client, RejectReason::Unauthorized, error))?;
+            if !self.warned_about_rigs {
+                self.warned_about_rigs = other_rig.is_some();
                 self.remarks.extend(other_rig);
             }
         }
         let found = context.coin().jobs.find_sent(submission.job, &self.sent);
-        let (job, difficulty) = found.map_err(|problem| match problem {
-            NoSuchJob::Unknown => context.reject_unknown_job(&self.client),
-            NoSuchJob::TooOld { heights_late_min } => {
+        let (job, difficulty) = found.map_err(|error| match error {
+            JobLookupError::Unknown => context.reject_unknown_job(&self.client),
+            JobLookupError::TooOld { heights_late_min } => {
                 context.reject_expired_job(&self.client, heights_late_min)
             }
         })?;

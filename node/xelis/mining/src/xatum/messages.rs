@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::work::Work;
 
 /// Maximum length of a message type. The longest known one has seven letters.
-const WORD_BYTES_MAX: usize = 16;
+const TYPE_BYTES_MAX: usize = 16;
 
 /// Miners display this level in red.
 const LEVEL_ERROR: u8 = 3;
@@ -17,7 +17,7 @@ const LEVEL_WARNING: u8 = 2;
 /// A parsed line from a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Message {
-    Shake(Shake),
+    Handshake(Handshake),
     Submit(Submission),
     Ping,
     /// A pong, or a message type from a later protocol version.
@@ -26,7 +26,7 @@ pub(crate) enum Message {
 
 /// A miner's first message.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub(crate) struct Shake {
+pub(crate) struct Handshake {
     /// Has the same format as a stratum user name.
     pub(crate) addr: String,
     #[serde(rename = "work")]
@@ -72,16 +72,16 @@ pub(crate) fn is_message(line: &str) -> bool {
 pub(crate) fn parse(line: &str) -> Result<Message, &'static str> {
     // One miner omits the message type for shares.
     let is_bare = line.trim_start().starts_with('{');
-    let (word, body) = if is_bare {
+    let (message_type, body) = if is_bare {
         ("submit", line)
     } else {
         split(line).ok_or("the line is not a Xatum message")?
     };
     // Serde would also deserialize the struct from an array.
     let is_object = body.trim_start().starts_with('{');
-    match word {
+    match message_type {
         "shake" if is_object => serde_json::from_str(body)
-            .map(Message::Shake)
+            .map(Message::Handshake)
             .map_err(|_| "the handshake requires an object with `addr`"),
         "submit" if is_object => serde_json::from_str(body)
             .map(Message::Submit)
@@ -93,10 +93,10 @@ pub(crate) fn parse(line: &str) -> Result<Message, &'static str> {
 }
 
 fn split(line: &str) -> Option<(&str, &str)> {
-    let (word, body) = line.split_once('~')?;
-    let is_word = (1..=WORD_BYTES_MAX).contains(&word.len())
-        && word.bytes().all(|byte| byte.is_ascii_lowercase());
-    is_word.then_some((word, body))
+    let (message_type, body) = line.split_once('~')?;
+    let is_valid = (1..=TYPE_BYTES_MAX).contains(&message_type.len())
+        && message_type.bytes().all(|byte| byte.is_ascii_lowercase());
+    is_valid.then_some((message_type, body))
 }
 
 #[derive(Serialize)]
@@ -140,7 +140,7 @@ pub(crate) fn write_warning(out: &mut BytesMut, message: &str) {
 }
 
 /// Appends the reason for closing the connection.
-pub(crate) fn write_farewell(out: &mut BytesMut, message: &str) {
+pub(crate) fn write_close_message(out: &mut BytesMut, message: &str) {
     let lvl = LEVEL_ERROR;
     write(out, "print", &Print { msg: message, lvl });
 }
@@ -155,8 +155,8 @@ pub(crate) fn write_pong(out: &mut BytesMut) {
     out.put_slice(b"pong~{}\n");
 }
 
-fn write(out: &mut BytesMut, word: &str, body: &impl Serialize) {
-    out.put_slice(word.as_bytes());
+fn write(out: &mut BytesMut, message_type: &str, body: &impl Serialize) {
+    out.put_slice(message_type.as_bytes());
     out.put_u8(b'~');
     put_json(out, body);
     out.put_u8(b'\n');
@@ -173,15 +173,15 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_read_or_refused_with_a_sentence() {
+    fn lines_are_parsed_or_rejected_with_a_message() {
         let shake = r#"shake~{"addr":"xel:a","work":"w","agent":"m","algos":["xel/2"],"new":1}"#;
-        let Ok(Message::Shake(read)) = parse(shake) else {
+        let Ok(Message::Handshake(read)) = parse(shake) else {
             panic!("{:?}", parse(shake));
         };
         assert_eq!((&*read.addr, read.worker.as_deref(), &*read.agent), ("xel:a", Some("w"), "m"));
         assert_eq!((read.algos.len(), read.password), (1, None));
         let bare = parse(r#"shake~ {"addr":"xel:a"}"#);
-        assert!(matches!(bare, Ok(Message::Shake(shake)) if shake.algos.is_empty()));
+        assert!(matches!(bare, Ok(Message::Handshake(shake)) if shake.algos.is_empty()));
         for (line, expected) in [
             ("ping~{}", Ok(Message::Ping)),
             ("ping~", Ok(Message::Ping)),
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_that_is_none_is_left_out() {
+    fn invalid_claimed_hash_is_ignored() {
         let submission = |hash: &str| {
             let line = format!(r#"submit~{{"data":"","hash":{hash}}}"#);
             match parse(&line) {
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_have_their_fields_in_order() {
+    fn responses_have_fixed_field_order() {
         let work = Work::from_hex(&"00".repeat(112)).unwrap();
         let job = written(|out| write_job(out, "xel/2", work, 7));
         let blob = "A".repeat(150) + "==";
@@ -229,7 +229,7 @@ mod tests {
             "success~{\"msg\":\"a \\\"b\\\"\"}\n"
         );
         assert_eq!(
-            written(|out| write_farewell(out, "no\n")),
+            written(|out| write_close_message(out, "no\n")),
             "print~{\"msg\":\"no\\n\",\"lvl\":3}\n"
         );
         assert_eq!(written(|out| write_warning(out, "hm")), "print~{\"msg\":\"hm\",\"lvl\":2}\n");

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raftpool_stratum::{
-    Answer, Client, LinePacing, LineSession, MalformedLines, Next, Refusal, RefusalKind, TOO_FAST,
-    TOO_MANY_REQUESTS, clean_agent,
+    Client, LinePacing, LineSession, MalformedLines, Next, RejectionKind, RequestRejection,
+    ShareResponse, TOO_FAST, TOO_MANY_REQUESTS, clean_agent,
 };
 
-use super::messages::{self, Message, Shake};
+use super::messages::{self, Handshake, Message};
 use crate::coin::{Context, Xelis};
 use crate::jobs::Job;
 use crate::listeners::{XATUM, loses_lines};
 use crate::spelling::Spelling;
-use crate::works::{ReturnedWork, Works};
+use crate::work_tracker::{SubmittedWork, WorkTracker};
 
 /// Pacing for tnn-miner, which sleeps after each read and matches pings byte for byte.
 const PACING: LinePacing = LinePacing { gap: Duration::from_millis(300), read_bytes: None };
@@ -23,7 +23,7 @@ const NO_HANDSHAKE: &str = "the handshake must be sent first";
 
 pub(crate) struct Session {
     client: Arc<Client>,
-    works: Works,
+    work_tracker: WorkTracker,
     spelling: Spelling,
     malformed_lines: MalformedLines,
     /// Warnings for the miner's user, written after a job.
@@ -42,16 +42,16 @@ impl LineSession<Xelis> for Session {
         }
         let message = messages::parse(line);
         if !self.is_ready() {
-            return self.begin(message, context, out);
+            return self.handle_first_message(message, context, out);
         }
         match message {
             Ok(Message::Submit(submission)) => {
-                let returned = ReturnedWork {
+                let submitted = SubmittedWork {
                     work: submission.work(),
                     claimed_hash: submission.claimed_hash(),
                 };
-                if let Err(refusal) = self.works.submit(returned, context) {
-                    messages::write_rejected(out, &refusal.message);
+                if let Err(rejection) = self.work_tracker.submit(submitted, context) {
+                    messages::write_rejected(out, &rejection.message);
                 }
                 Next::Continue
             }
@@ -60,23 +60,23 @@ impl LineSession<Xelis> for Session {
                 Next::Continue
             }
             Ok(Message::Ignored) => Next::Continue,
-            Ok(Message::Shake(_)) => {
+            Ok(Message::Handshake(_)) => {
                 self.malformed("the handshake is already complete", context, out)
             }
-            Err(problem) => self.malformed(problem, context, out),
+            Err(error) => self.malformed(error, context, out),
         }
     }
 
-    fn answer(&self, answer: Answer, out: &mut BytesMut) {
-        match answer.result {
+    fn response(&self, response: ShareResponse, out: &mut BytesMut) {
+        match response.result {
             Ok(()) => messages::write_accepted(out),
-            Err(refusal) => messages::write_rejected(out, &refusal.message),
+            Err(rejection) => messages::write_rejected(out, &rejection.message),
         }
     }
 
     /// Writes a job with a unique extra nonce.
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
-        let Some((work, difficulty)) = self.works.draw(job, context) else {
+        let Some((work, difficulty)) = self.work_tracker.issue(job, context) else {
             return;
         };
         let algorithm = job.algorithm(self.spelling);
@@ -93,8 +93,8 @@ impl LineSession<Xelis> for Session {
         messages::write_ping(out);
     }
 
-    fn last_word(&self, message: &str, out: &mut BytesMut) {
-        messages::write_farewell(out, message);
+    fn close_message(&self, message: &str, out: &mut BytesMut) {
+        messages::write_close_message(out, message);
     }
 
     fn pacing(&self) -> Option<LinePacing> {
@@ -105,7 +105,7 @@ impl LineSession<Xelis> for Session {
 impl Session {
     pub(crate) fn new(client: Arc<Client>) -> Self {
         Self {
-            works: Works::new(client.clone()),
+            work_tracker: WorkTracker::new(client.clone()),
             client,
             spelling: Spelling::Legacy,
             malformed_lines: MalformedLines::default(),
@@ -114,48 +114,53 @@ impl Session {
     }
 
     /// Handles the first message, which must be a valid handshake. There is no second attempt.
-    fn begin(
+    fn handle_first_message(
         &mut self,
         message: Result<Message, &'static str>,
         context: &Context,
         out: &mut BytesMut,
     ) -> Next {
-        let may_ask = context.allows_request(self.client.remote());
-        let (kind, problem, reason) = match message {
-            _ if !may_ask => (RefusalKind::TooMany, TOO_MANY_REQUESTS, TOO_FAST),
-            Ok(Message::Shake(shake)) => {
-                let Err(refusal) = self.shake(&shake, context) else {
+        let is_allowed = context.allows_request(self.client.remote());
+        let (kind, error, reason) = match message {
+            _ if !is_allowed => (RejectionKind::TooMany, TOO_MANY_REQUESTS, TOO_FAST),
+            Ok(Message::Handshake(handshake)) => {
+                let Err(rejection) = self.handshake(&handshake, context) else {
                     return Next::Continue;
                 };
-                context.note_rejected_login(self.client.remote(), &refusal);
-                messages::write_farewell(out, &refusal.message);
-                return Next::Close(refusal.closes.unwrap_or("unauthorized"));
+                context.note_rejected_login(self.client.remote(), &rejection);
+                messages::write_close_message(out, &rejection.message);
+                return Next::Close(rejection.closes.unwrap_or("unauthorized"));
             }
-            Ok(_) => (RefusalKind::Handshake, NO_HANDSHAKE, "no_handshake"),
-            Err(problem) => (RefusalKind::Malformed, problem, "malformed"),
+            Ok(_) => (RejectionKind::Handshake, NO_HANDSHAKE, "no_handshake"),
+            Err(error) => (RejectionKind::Malformed, error, "malformed"),
         };
-        context.note_rejected_request(self.client.remote(), kind, problem);
-        messages::write_farewell(out, problem);
+        context.note_rejected_request(self.client.remote(), kind, error);
+        messages::write_close_message(out, error);
         Next::Close(reason)
     }
 
-    fn shake(&mut self, shake: &Shake, context: &Context) -> Result<(), Refusal> {
-        if !shake.algos.is_empty() {
-            let spelling = context.coin().jobs.choose_spelling(Some(&shake.algos));
-            self.spelling = spelling
-                .map_err(|problem| Refusal::other(problem).of_kind(RefusalKind::Algorithm))?;
+    fn handshake(
+        &mut self,
+        handshake: &Handshake,
+        context: &Context,
+    ) -> Result<(), RequestRejection> {
+        if !handshake.algos.is_empty() {
+            let spelling = context.coin().jobs.choose_spelling(Some(&handshake.algos));
+            self.spelling = spelling.map_err(|error| {
+                RequestRejection::other(error).with_kind(RejectionKind::Algorithm)
+            })?;
         }
-        let (worker, password) = (shake.worker.as_deref(), shake.password.as_deref());
-        let mut grant = context.authorize(&shake.addr, worker, password, self.client.visitor())?;
+        let (worker, password) = (handshake.worker.as_deref(), handshake.password.as_deref());
+        let mut grant = context.authorize(&handshake.addr, worker, password, self.client.info())?;
         self.remarks.append(&mut grant.remarks);
-        self.client.set_agent(clean_agent(&shake.agent));
-        grant.take_effect(&self.client, XATUM);
+        self.client.set_agent(clean_agent(&handshake.agent));
+        grant.apply(&self.client, XATUM);
         Ok(())
     }
 
-    fn malformed(&mut self, problem: &str, context: &Context, out: &mut BytesMut) -> Next {
-        context.note_rejected_request(self.client.remote(), RefusalKind::Malformed, problem);
-        messages::write_warning(out, problem);
+    fn malformed(&mut self, error: &str, context: &Context, out: &mut BytesMut) -> Next {
+        context.note_rejected_request(self.client.remote(), RejectionKind::Malformed, error);
+        messages::write_warning(out, error);
         if self.malformed_lines.note(context.malformed_lines_max()) {
             return Next::Close("malformed");
         }

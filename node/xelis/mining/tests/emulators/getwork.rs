@@ -6,7 +6,7 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::lines::Wire;
-use super::{Answer, Gone, PATIENCE};
+use super::{Disconnected, READ_TIMEOUT, ShareResponse};
 
 /// Field offsets in hex-encoded work: the timestamp, the nonce and the parts of the extra nonce
 /// that miners change.
@@ -64,12 +64,12 @@ impl GetworkEmulator {
         wire: Box<dyn Wire>,
         address: &str,
         worker: &str,
-    ) -> Result<Self, Gone> {
+    ) -> Result<Self, Disconnected> {
         let path = kind.path(worker);
         let url = format!("ws://pool.example/getwork/{address}/{path}");
         let opened = tokio_tungstenite::client_async(url, wire);
-        let opened = tokio::time::timeout(PATIENCE, opened).await;
-        let (socket, _) = opened.expect("no answer in time").map_err(|_| Gone)?;
+        let opened = tokio::time::timeout(READ_TIMEOUT, opened).await;
+        let (socket, _) = opened.expect("no answer in time").map_err(|_| Disconnected)?;
         let mut miner = Self {
             kind,
             socket,
@@ -84,7 +84,7 @@ impl GetworkEmulator {
     }
 
     /// Submits a share without hashing it, and waits for the response.
-    pub async fn share(&mut self) -> Result<Answer, Gone> {
+    pub async fn share(&mut self) -> Result<ShareResponse, Disconnected> {
         if self.kind == GetworkKind::XelisMiner {
             self.wait_for_job().await?;
         }
@@ -109,37 +109,37 @@ impl GetworkEmulator {
             _ => json!({"miner_work": work}),
         };
         let message = Message::text(message.to_string());
-        self.socket.send(message).await.map_err(|_| Gone)?;
+        self.socket.send(message).await.map_err(|_| Disconnected)?;
         loop {
-            if let Some(answer) = self.read().await? {
+            if let Some(response) = self.read().await? {
                 // The miner's threads wait for a job that arrives after the response.
                 self.has_new_job = false;
-                return Ok(answer);
+                return Ok(response);
             }
         }
     }
 
-    async fn wait_for_job(&mut self) -> Result<(), Gone> {
+    async fn wait_for_job(&mut self) -> Result<(), Disconnected> {
         while !self.has_new_job {
             self.read().await?;
         }
         Ok(())
     }
 
-    async fn read(&mut self) -> Result<Option<Answer>, Gone> {
-        let message = tokio::time::timeout(PATIENCE, self.socket.next()).await;
+    async fn read(&mut self) -> Result<Option<ShareResponse>, Disconnected> {
+        let message = tokio::time::timeout(READ_TIMEOUT, self.socket.next()).await;
         let message = match message.expect("nothing came in time") {
-            None | Some(Err(_) | Ok(Message::Close(_))) => return Err(Gone),
+            None | Some(Err(_) | Ok(Message::Close(_))) => return Err(Disconnected),
             Some(Ok(Message::Ping(_))) => return Ok(None),
             Some(Ok(Message::Text(text))) => text,
             Some(Ok(other)) => panic!("the official miner disconnects for {other:?}"),
         };
         let message: Value = serde_json::from_str(&message).expect("a message is JSON");
         if message == json!("block_accepted") {
-            return Ok(Some(Answer::Accepted));
+            return Ok(Some(ShareResponse::Accepted));
         }
         if let Some(reason) = message["block_rejected"].as_str() {
-            return Ok(Some(Answer::Refused(reason.to_owned())));
+            return Ok(Some(ShareResponse::Rejected(reason.to_owned())));
         }
         let job = &message["new_job"];
         let height = job["height"].as_u64().expect("an integer");

@@ -5,7 +5,7 @@ use tokio::io::{
     WriteHalf,
 };
 
-use super::{Gone, PATIENCE};
+use super::{Disconnected, READ_TIMEOUT};
 
 /// The read size of Boost's stream buffer (`basic_streambuf.hpp`).
 const BOOST_READ_BYTES: usize = 512;
@@ -27,24 +27,24 @@ impl Lines {
         Self { reader: BufReader::new(reader), writer }
     }
 
-    pub(super) async fn send(&mut self, line: &str) -> Result<(), Gone> {
+    pub(super) async fn send(&mut self, line: &str) -> Result<(), Disconnected> {
         let line = format!("{line}\n");
-        self.writer.write_all(line.as_bytes()).await.map_err(|_| Gone)?;
-        self.writer.flush().await.map_err(|_| Gone)
+        self.writer.write_all(line.as_bytes()).await.map_err(|_| Disconnected)?;
+        self.writer.flush().await.map_err(|_| Disconnected)
     }
 
     /// Reads the next line like Boost's `read_until` with a fresh buffer, discarding any bytes read
     /// past the line. The next call may therefore return the tail of a line.
-    pub(super) async fn next_of_new_buffer(&mut self) -> Result<String, Gone> {
+    pub(super) async fn next_with_fresh_buffer(&mut self) -> Result<String, Disconnected> {
         assert!(self.reader.buffer().is_empty(), "a miner reads in one way");
         let mut buffer = Vec::new();
         loop {
-            let mut piece = [0; BOOST_READ_BYTES];
-            let read = self.reader.get_mut().read(&mut piece);
-            let read = tokio::time::timeout(PATIENCE, read).await;
+            let mut chunk = [0; BOOST_READ_BYTES];
+            let read = self.reader.get_mut().read(&mut chunk);
+            let read = tokio::time::timeout(READ_TIMEOUT, read).await;
             match read.expect("no line came in time") {
-                Ok(0) | Err(_) => return Err(Gone),
-                Ok(size) => buffer.extend_from_slice(&piece[..size]),
+                Ok(0) | Err(_) => return Err(Disconnected),
+                Ok(size) => buffer.extend_from_slice(&chunk[..size]),
             }
             if let Some(end) = buffer.iter().position(|byte| *byte == b'\n') {
                 return Ok(String::from_utf8_lossy(&buffer[..end]).into_owned());
@@ -53,13 +53,13 @@ impl Lines {
     }
 
     /// Returns the next line without its terminator.
-    pub(super) async fn next(&mut self) -> Result<String, Gone> {
+    pub(super) async fn next(&mut self) -> Result<String, Disconnected> {
         let mut line = String::new();
-        let read = tokio::time::timeout(PATIENCE, self.reader.read_line(&mut line)).await;
+        let read = tokio::time::timeout(READ_TIMEOUT, self.reader.read_line(&mut line)).await;
         match read.expect("no line came in time") {
-            Ok(0) | Err(_) => Err(Gone),
+            Ok(0) | Err(_) => Err(Disconnected),
             // A killed pool may leave a partial line.
-            Ok(_) if !line.ends_with('\n') => Err(Gone),
+            Ok(_) if !line.ends_with('\n') => Err(Disconnected),
             Ok(_) => {
                 assert!(!line.ends_with("\r\n"), "{line:?}");
                 line.pop();

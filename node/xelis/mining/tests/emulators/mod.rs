@@ -26,7 +26,7 @@ use std::time::Duration;
 use raftpool_pow::Algorithm;
 
 /// Maximum wait for one message.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A stratum miner implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,20 +83,20 @@ impl Kind {
     }
 
     /// Returns all miners that support `algorithm`.
-    pub fn of(algorithm: Algorithm) -> impl Iterator<Item = Self> {
-        let can = move |kind: &Self| kind.algorithm() == algorithm;
-        Self::ALL.into_iter().filter(can)
+    pub fn supporting(algorithm: Algorithm) -> impl Iterator<Item = Self> {
+        let supports = move |kind: &Self| kind.algorithm() == algorithm;
+        Self::ALL.into_iter().filter(supports)
     }
 }
 
 /// The connection was closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Gone;
+pub struct Disconnected;
 
 /// The response to a share, as parsed by the miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Answer {
+pub enum ShareResponse {
     Accepted,
     /// Contains the reason.
-    Refused(String),
+    Rejected(String),
 }

@@ -5,7 +5,7 @@ use raftpool_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 
 use super::lines::{Lines, Wire};
-use super::{Answer, Gone, Kind};
+use super::{Disconnected, Kind, ShareResponse};
 
 /// A job as parsed by a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,11 +32,11 @@ pub struct Emulator {
 }
 
 /// The miner's interpretation of a line.
-enum Said {
+enum Event {
     /// The response to the last share.
-    Answer(Answer),
+    Response(ShareResponse),
     Job,
-    Nothing,
+    Ignored,
 }
 
 impl Emulator {
@@ -46,7 +46,7 @@ impl Emulator {
         wire: Box<dyn Wire>,
         address: &str,
         worker: &str,
-    ) -> Result<Self, Gone> {
+    ) -> Result<Self, Disconnected> {
         let mut miner = Self {
             kind,
             lines: Lines::over(wire),
@@ -69,8 +69,8 @@ impl Emulator {
         Ok(miner)
     }
 
-    async fn subscribe_first(&mut self, address: &str, worker: &str) -> Result<(), Gone> {
-        let (subscribe, authorize) = hello(self.kind, address, worker);
+    async fn subscribe_first(&mut self, address: &str, worker: &str) -> Result<(), Disconnected> {
+        let (subscribe, authorize) = login_requests(self.kind, address, worker);
         if self.kind == Kind::LuminousMiner {
             self.lines.send(&format!("{subscribe}\n{authorize}")).await?;
         } else {
@@ -92,22 +92,22 @@ impl Emulator {
         Ok(())
     }
 
-    async fn next_line(&mut self) -> Result<String, Gone> {
+    async fn next_line(&mut self) -> Result<String, Disconnected> {
         match self.kind {
-            Kind::TnnMiner2026 => self.lines.next_of_new_buffer().await,
+            Kind::TnnMiner2026 => self.lines.next_with_fresh_buffer().await,
             _ => self.lines.next().await,
         }
     }
 
     /// Waits for a difficulty. Until then the miner's threads spin, even if they have a job.
-    async fn wait_for_difficulty(&mut self) -> Result<(), Gone> {
+    async fn wait_for_difficulty(&mut self) -> Result<(), Disconnected> {
         while self.difficulty == 0 {
             self.read().await?;
         }
         Ok(())
     }
 
-    async fn authorize_first(&mut self, address: &str, worker: &str) -> Result<(), Gone> {
+    async fn authorize_first(&mut self, address: &str, worker: &str) -> Result<(), Disconnected> {
         let user = format!("{address}.{worker}");
         let authorize = json!({"id": "a", "method": "mining.authorize", "params": [user, "x"]});
         self.lines.send(&authorize.to_string()).await?;
@@ -131,14 +131,14 @@ impl Emulator {
         self.miner_key = bytes32(&reply["result"][3]);
     }
 
-    pub async fn next_job(&mut self) -> Result<(), Gone> {
-        while !matches!(self.read().await?, Said::Job) {}
+    pub async fn next_job(&mut self) -> Result<(), Disconnected> {
+        while !matches!(self.read().await?, Event::Job) {}
         Ok(())
     }
 
     /// Submits a share for the newest job and waits for the response. If `solves` is set, the share
     /// meets the job's difficulty.
-    pub async fn share(&mut self, solves: bool) -> Result<Answer, Gone> {
+    pub async fn share(&mut self, solves: bool) -> Result<ShareResponse, Disconnected> {
         let mut job = self.job.clone().expect("a miner that logged in has a job");
         if self.kind == Kind::TnnMiner2026 {
             // This miner applies the latest difficulty to all jobs.
@@ -153,11 +153,11 @@ impl Emulator {
     }
 
     /// Submits a share for a nonexistent job. Every miner must be able to parse the rejection.
-    pub async fn share_for_no_job(&mut self) -> Result<Answer, Gone> {
+    pub async fn share_for_unknown_job(&mut self) -> Result<ShareResponse, Disconnected> {
         self.submit("0000000000000bad", 1).await
     }
 
-    async fn submit(&mut self, job: &str, nonce: u64) -> Result<Answer, Gone> {
+    async fn submit(&mut self, job: &str, nonce: u64) -> Result<ShareResponse, Disconnected> {
         self.sent += 1;
         let id = self.share_id();
         let worker = match self.kind {
@@ -168,8 +168,8 @@ impl Emulator {
         let share = request(self.kind, id, "mining.submit", params);
         self.lines.send(&share.to_string()).await?;
         loop {
-            if let Said::Answer(answer) = self.read().await? {
-                return Ok(answer);
+            if let Event::Response(response) = self.read().await? {
+                return Ok(response);
             }
         }
     }
@@ -202,14 +202,14 @@ impl Emulator {
         }
     }
 
-    async fn read(&mut self) -> Result<Said, Gone> {
+    async fn read(&mut self) -> Result<Event, Disconnected> {
         let line = self.next_line().await?;
         if self.kind == Kind::BernMiner {
             return Ok(self.search(&line));
         }
         let message: Value = match serde_json::from_str(&line) {
             // This miner prints an error for a partial line and continues.
-            Err(_) if self.kind == Kind::TnnMiner2026 => return Ok(Said::Nothing),
+            Err(_) if self.kind == Kind::TnnMiner2026 => return Ok(Event::Ignored),
             message => message.expect("a line is JSON"),
         };
         match message["method"].as_str() {
@@ -217,34 +217,34 @@ impl Emulator {
                 let difficulty = &message["params"][0];
                 assert!(difficulty.as_u64() > Some(0), "{line}");
                 self.difficulty = difficulty.as_u64().unwrap_or_default();
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
             Some("mining.notify") => {
-                self.take_job(&message);
-                Ok(Said::Job)
+                self.store_job(&message);
+                Ok(Event::Job)
             }
             Some("mining.ping") => {
                 assert!(message["id"].is_u64(), "{line}");
                 let pong = json!({"id": message["id"], "method": "mining.pong"});
                 self.lines.send(&pong.to_string()).await?;
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
             // One miner stores this value in the wrong place, so the pool must never send it.
             Some("mining.set_extranonce") => panic!("{line}"),
-            Some(_) => Ok(Said::Nothing),
-            None => Ok(self.read_answer(&message, &line)),
+            Some(_) => Ok(Event::Ignored),
+            None => Ok(self.read_response(&message, &line)),
         }
     }
 
     /// Classifies a line by substring search, as BernMiner does.
-    fn search(&mut self, line: &str) -> Said {
+    fn search(&mut self, line: &str) -> Event {
         if line.contains(r#""id":4"#) {
-            let is_refused = line.contains("\"error\":{");
-            return Said::Answer(match is_refused {
-                true => Answer::Refused(line.to_owned()),
+            let is_rejected = line.contains("\"error\":{");
+            return Event::Response(match is_rejected {
+                true => ShareResponse::Rejected(line.to_owned()),
                 false => {
                     assert_eq!(line, r#"{"id":4,"result":true}"#);
-                    Answer::Accepted
+                    ShareResponse::Accepted
                 }
             });
         }
@@ -255,29 +255,29 @@ impl Emulator {
         if line.contains(r#""method":"mining.notify""#) {
             let timestamp = message["params"][1].as_str().expect("a text");
             assert_eq!(timestamp.len(), 16, "decoded as bytes, never padded");
-            self.take_job(&message);
-            return Said::Job;
+            self.store_job(&message);
+            return Event::Job;
         }
-        Said::Nothing
+        Event::Ignored
     }
 
-    fn read_answer(&self, message: &Value, line: &str) -> Said {
+    fn read_response(&self, message: &Value, line: &str) -> Event {
         if message["id"].as_u64() != Some(self.share_id()) {
-            return Said::Nothing;
+            return Event::Ignored;
         }
         let error = &message["error"];
         if message["result"] == json!(true) {
             let is_quiet = self.kind == Kind::NiceHash || !line.contains("error");
             assert!(is_quiet && error.is_null(), "{line}");
-            return Said::Answer(Answer::Accepted);
+            return Event::Response(ShareResponse::Accepted);
         }
         // One miner fails on an array, and another displays the message.
-        let words = error["message"].as_str().expect("an object with a message");
+        let reason = error["message"].as_str().expect("an object with a message");
         assert!(error["code"].is_i64(), "{line}");
-        Said::Answer(Answer::Refused(words.to_owned()))
+        Event::Response(ShareResponse::Rejected(reason.to_owned()))
     }
 
-    fn take_job(&mut self, message: &Value) {
+    fn store_job(&mut self, message: &Value) {
         let params = &message["params"];
         let id = params[0].as_str().expect("a job's id is a text");
         assert!(id.len() <= 16 && id.bytes().all(|b| b.is_ascii_hexdigit()), "{id}");
@@ -300,7 +300,7 @@ impl Emulator {
 }
 
 /// Returns a miner's subscribe and authorize requests.
-fn hello(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
+fn login_requests(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
     let three = json!([address, worker, "x"]);
     let two = |password| json!([format!("{address}.{worker}"), password]);
     let (subscribe, authorize) = match kind {

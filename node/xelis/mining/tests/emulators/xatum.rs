@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::lines::{Lines, Wire};
-use super::{Answer, Gone};
+use super::{Disconnected, ShareResponse};
 
 /// The offset of the nonce in the work.
 const NONCE: std::ops::Range<usize> = 40..48;
@@ -20,27 +20,31 @@ pub struct XatumEmulator {
     nonce: u64,
 }
 
-enum Said {
+enum Event {
     Job,
-    Answer(Answer),
-    Nothing,
+    Response(ShareResponse),
+    Ignored,
 }
 
 impl XatumEmulator {
     /// Sends the handshake and waits for the first job.
-    pub async fn login(wire: Box<dyn Wire>, address: &str, worker: &str) -> Result<Self, Gone> {
+    pub async fn login(
+        wire: Box<dyn Wire>,
+        address: &str,
+        worker: &str,
+    ) -> Result<Self, Disconnected> {
         let mut miner =
             Self { lines: Lines::over(wire), difficulty: 0, work: Vec::new(), nonce: 0 };
         let shake = json!({
             "addr": address, "work": worker, "agent": "XelMiner ALPHA", "algos": ["xel/2"],
         });
         miner.lines.send(&format!("shake~{shake}")).await?;
-        while !matches!(miner.read().await?, Said::Job) {}
+        while !matches!(miner.read().await?, Event::Job) {}
         Ok(miner)
     }
 
     /// Submits a share without hashing it, and waits for the response.
-    pub async fn share(&mut self) -> Result<Answer, Gone> {
+    pub async fn share(&mut self) -> Result<ShareResponse, Disconnected> {
         self.nonce += 1;
         let mut work = self.work.clone();
         work[NONCE].copy_from_slice(&self.nonce.to_be_bytes());
@@ -48,17 +52,17 @@ impl XatumEmulator {
         let share = json!({"data": STANDARD.encode(work), "hash": "0".repeat(64)});
         self.lines.send(&format!("submit~{share}")).await?;
         loop {
-            if let Said::Answer(answer) = self.read().await? {
-                return Ok(answer);
+            if let Event::Response(response) = self.read().await? {
+                return Ok(response);
             }
         }
     }
 
-    async fn read(&mut self) -> Result<Said, Gone> {
+    async fn read(&mut self) -> Result<Event, Disconnected> {
         let line = self.lines.next().await?;
-        let (word, body) = line.split_once('~').expect("a word and a tilde");
+        let (message_type, body) = line.split_once('~').expect("a word and a tilde");
         let body: Value = serde_json::from_str(body).expect("JSON behind the tilde");
-        match word {
+        match message_type {
             "job" => {
                 assert_eq!(body["algo"], "xel/2", "{line}");
                 self.difficulty = body["diff"].as_u64().expect("an integer");
@@ -66,20 +70,20 @@ impl XatumEmulator {
                 let work = STANDARD.decode(blob).expect("base64");
                 assert!(work.len() == 112 && work != self.work, "{line}");
                 self.work = work;
-                Ok(Said::Job)
+                Ok(Event::Job)
             }
-            "success" => Ok(Said::Answer(match body["msg"].as_str() {
-                Some("ok") => Answer::Accepted,
-                words => Answer::Refused(words.expect("a text").to_owned()),
+            "success" => Ok(Event::Response(match body["msg"].as_str() {
+                Some("ok") => ShareResponse::Accepted,
+                reason => ShareResponse::Rejected(reason.expect("a text").to_owned()),
             })),
             "ping" => {
                 assert_eq!(line, "ping~{}", "compared as a whole");
                 self.lines.send("pong~{}").await?;
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
             "print" => {
                 assert!(body["msg"].is_string() && body["lvl"].as_u64() <= Some(3), "{line}");
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
             _ => panic!("unknown to the miner: {line}"),
         }

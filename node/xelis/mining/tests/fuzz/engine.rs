@@ -30,7 +30,7 @@ fn fuzz_for(
     let seed = seed();
     println!("{name}: seed {seed}");
     let mut random = StdRng::seed_from_u64(seed);
-    let until = Instant::now() + duration;
+    let deadline = Instant::now() + duration;
     let mut outcomes = HashSet::new();
     let mut executions = 0_u64;
     for input in &corpus {
@@ -38,7 +38,7 @@ fn fuzz_for(
         executions += 1;
     }
     let (corpus_size, mut pool) = (corpus.len(), corpus);
-    while Instant::now() < until {
+    while Instant::now() < deadline {
         let other = &pool[random.random_range(0..pool.len())];
         let input = &pool[random.random_range(0..pool.len())];
         let input = mutate(input, other, &mut random);
@@ -48,8 +48,8 @@ fn fuzz_for(
             match pool.len() < corpus_size + KEPT_MAX {
                 true => pool.push(input),
                 false => {
-                    let place = random.random_range(corpus_size..pool.len());
-                    pool[place] = input;
+                    let index = random.random_range(corpus_size..pool.len());
+                    pool[index] = input;
                 }
             }
         }
@@ -110,22 +110,22 @@ fn seed() -> u64 {
 
 /// Seven specific nibbles in a row cannot be found by chance, but each single one is found quickly.
 #[test]
-fn what_brings_a_new_outcome_leads_on_to_a_failure() {
-    let wanted = [3, 1, 4, 1, 5, 9, 2];
+fn outcome_feedback_guides_fuzzer_to_failure() {
+    let expected = [3, 1, 4, 1, 5, 9, 2];
     let corpus = vec![b"one two three".to_vec()];
     let found = catch_unwind(|| {
         fuzz_for("control", Duration::from_secs(60), corpus, |input| {
-            let pairs = input.iter().zip(wanted);
-            let right = pairs.take_while(|(is, should)| *is % 16 == *should).count();
-            assert!(right < wanted.len(), "found");
-            right.to_string()
+            let pairs = input.iter().zip(expected);
+            let matched = pairs.take_while(|(actual, nibble)| *actual % 16 == *nibble).count();
+            assert!(matched < expected.len(), "found");
+            matched.to_string()
         });
     });
     assert!(found.is_err(), "not found");
 }
 
 #[test]
-fn a_failing_input_is_made_small() {
-    let fails = |input: &[u8]| input.windows(3).any(|word| word == b"ill");
+fn failing_input_is_minimized() {
+    let fails = |input: &[u8]| input.windows(3).any(|window| window == b"ill");
     assert_eq!(shrink(b"nothing ill with it".to_vec(), fails), b"ill");
 }

@@ -9,7 +9,7 @@ const INPUT_BYTES_MAX: usize = 18 * 1024;
 const CHANGES_MAX: usize = 6;
 
 /// Protocol keywords and tokens that tend to break parsers.
-const WORDS: &[&str] = &[
+const DICTIONARY: &[&str] = &[
     "\n",
     "\r\n",
     "~",
@@ -105,35 +105,35 @@ pub fn mutate(input: &[u8], other: &[u8], random: &mut StdRng) -> Vec<u8> {
 }
 
 fn change(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
-    let place = random.random_range(0..=bytes.len());
+    let position = random.random_range(0..=bytes.len());
     match random.random_range(0..12) {
-        0 if place < bytes.len() => bytes[place] ^= 1 << random.random_range(0..8),
-        1 if place < bytes.len() => bytes[place] = random.random(),
-        2 => bytes.insert(place, random.random()),
+        0 if position < bytes.len() => bytes[position] ^= 1 << random.random_range(0..8),
+        1 if position < bytes.len() => bytes[position] = random.random(),
+        2 => bytes.insert(position, random.random()),
         3 => drop(bytes.drain(range(bytes.len(), 64, random))),
         4 => {
-            let piece = bytes[range(bytes.len(), 64, random)].to_vec();
+            let chunk = bytes[range(bytes.len(), 64, random)].to_vec();
             let times = if random.random_ratio(1, 20) { 400 } else { 2 };
-            let piece = piece.repeat(random.random_range(1..=times));
-            insert(bytes, place, &piece);
+            let chunk = chunk.repeat(random.random_range(1..=times));
+            insert(bytes, position, &chunk);
         }
-        5 | 6 => insert(bytes, place, word(random).as_bytes()),
+        5 | 6 => insert(bytes, position, dictionary_entry(random).as_bytes()),
         7 | 8 => {
-            let token = token_at(bytes, place);
+            let token = token_at(bytes, position);
             let new = match random.random_range(0..3) {
-                0 => word(random).as_bytes().to_vec(),
+                0 => dictionary_entry(random).as_bytes().to_vec(),
                 1 => random.random::<u64>().to_string().into_bytes(),
                 _ => other[token_at(other, random.random_range(0..=other.len()))].to_vec(),
             };
             bytes.splice(token, new);
         }
         9 => {
-            let piece = other[range(other.len(), 256, random)].to_vec();
-            insert(bytes, place, &piece);
+            let chunk = other[range(other.len(), 256, random)].to_vec();
+            insert(bytes, position, &chunk);
         }
         10 => {
             let from = random.random_range(0..=other.len());
-            bytes.truncate(place);
+            bytes.truncate(position);
             bytes.extend_from_slice(&other[from..]);
         }
         _ => change_lines(bytes, other, random),
@@ -143,14 +143,14 @@ fn change(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
 /// Mutates whole lines, to drive sessions down other paths.
 fn change_lines(bytes: &mut Vec<u8>, other: &[u8], random: &mut StdRng) {
     let mut lines: Vec<&[u8]> = bytes.split(|byte| *byte == b'\n').collect();
-    let theirs: Vec<&[u8]> = other.split(|byte| *byte == b'\n').collect();
+    let other_lines: Vec<&[u8]> = other.split(|byte| *byte == b'\n').collect();
     let one = random.random_range(0..lines.len());
     let two = random.random_range(0..lines.len());
     match random.random_range(0..4) {
         0 => lines.swap(one, two),
         1 => lines.insert(one, lines[two]),
         2 => drop(lines.remove(one)),
-        _ => lines.insert(one, theirs[random.random_range(0..theirs.len())]),
+        _ => lines.insert(one, other_lines[random.random_range(0..other_lines.len())]),
     }
     *bytes = lines.join(&b'\n');
 }
@@ -162,17 +162,17 @@ fn range(size: usize, length_max: usize, random: &mut StdRng) -> std::ops::Range
 }
 
 /// Returns the range of the word or number around `position`.
-fn token_at(bytes: &[u8], place: usize) -> std::ops::Range<usize> {
+fn token_at(bytes: &[u8], position: usize) -> std::ops::Range<usize> {
     let is_inside = |byte: &u8| byte.is_ascii_alphanumeric() || b"._-+$".contains(byte);
-    let before = bytes[..place].iter().rev().take_while(|byte| is_inside(byte));
-    let after = bytes[place..].iter().take_while(|byte| is_inside(byte));
-    place - before.count()..place + after.count()
+    let before = bytes[..position].iter().rev().take_while(|byte| is_inside(byte));
+    let after = bytes[position..].iter().take_while(|byte| is_inside(byte));
+    position - before.count()..position + after.count()
 }
 
-fn insert(bytes: &mut Vec<u8>, place: usize, piece: &[u8]) {
-    bytes.splice(place..place, piece.iter().copied());
+fn insert(bytes: &mut Vec<u8>, position: usize, chunk: &[u8]) {
+    bytes.splice(position..position, chunk.iter().copied());
 }
 
-fn word(random: &mut StdRng) -> &'static str {
-    WORDS[random.random_range(0..WORDS.len())]
+fn dictionary_entry(random: &mut StdRng) -> &'static str {
+    DICTIONARY[random.random_range(0..DICTIONARY.len())]
 }

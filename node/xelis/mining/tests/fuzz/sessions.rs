@@ -31,7 +31,7 @@ const SESSIONS_MAX: u64 = 2_000;
 const LINE_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Fuzzes the sessions of one protocol.
-pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
+pub fn fuzz_sessions(name: &str, protocol: Protocol, corpus: Vec<Vec<u8>>) {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.worker_threads(1).enable_all().build().unwrap();
     let mut pool = Some(start(&runtime));
@@ -43,7 +43,7 @@ pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
             pool = Some(start(&runtime));
         }
         let pool = pool.as_ref().unwrap();
-        runtime.block_on(Script::new(pool, speaks).play(input))
+        runtime.block_on(Script::new(pool, protocol).play(input))
     });
 }
 
@@ -75,7 +75,7 @@ fn start(runtime: &Runtime) -> Pool {
 /// A session and the state of its simulated miner.
 struct Script {
     session: Session,
-    speaks: Protocol,
+    protocol: Protocol,
     oracle: Oracle,
     job: String,
     difficulty: u64,
@@ -88,19 +88,19 @@ struct Script {
 /// The required fields of an accepted submission. Like the server, this ignores all other fields,
 /// which may not even be valid Unicode, such as a lone surrogate.
 #[derive(serde::Deserialize)]
-struct Sent {
+struct Submission {
     data: Option<String>,
     miner_work: Option<String>,
     block_template: Option<String>,
 }
 
 impl Script {
-    fn new(pool: &Pool, speaks: Protocol) -> Self {
-        let session = Session::open(&pool.server, speaks, MINER);
+    fn new(pool: &Pool, protocol: Protocol) -> Self {
+        let session = Session::open(&pool.server, protocol, MINER);
         Self {
             extra_nonce: session.extra_nonce(),
             session,
-            speaks,
+            protocol,
             oracle: Oracle::default(),
             job: String::new(),
             difficulty: 0,
@@ -113,16 +113,16 @@ impl Script {
     async fn play(mut self, input: &[u8]) -> String {
         let text = String::from_utf8_lossy(input).into_owned();
         for line in text.split('\n').take(LINES_MAX) {
-            let line = self.fill_in(line);
+            let line = self.substitute(line);
             if line.len() > LINE_BYTES_MAX {
                 break;
             }
-            let took = tokio::time::timeout(LINE_DEADLINE, self.session.take(&line)).await;
-            let reply = took.expect("a share has no answer");
+            let result = tokio::time::timeout(LINE_DEADLINE, self.session.handle_line(&line)).await;
+            let reply = result.expect("a share has no answer");
             let size = reply.text.len();
             assert!(size <= REPLY_BYTES_MAX, "{size} bytes answer {line:.99}");
-            for said in reply.text.lines() {
-                self.read(&line, said);
+            for output in reply.text.lines() {
+                self.read(&line, output);
             }
             if let Some(reason) = reply.closed {
                 self.outcome.push(reason.to_owned());
@@ -137,7 +137,7 @@ impl Script {
     }
 
     /// Replaces placeholders with the values that a real miner would have at this point.
-    fn fill_in(&mut self, line: &str) -> String {
+    fn substitute(&mut self, line: &str) -> String {
         let mut filled = line.replace("$MINER", MINER).replace("$JOB", &self.job);
         for _ in 0..8 {
             let Some((before, after)) = filled.split_once('$') else {
@@ -170,7 +170,7 @@ impl Script {
             bytes[bit / 8 % 112] ^= 1 << (bit % 8);
             rest = &after[digits..];
         }
-        let text = match self.speaks {
+        let text = match self.protocol {
             GETWORK => hex::encode(bytes),
             _ => STANDARD.encode(bytes),
         };
@@ -185,37 +185,40 @@ impl Script {
     }
 
     /// Parses one line of the pool's output as a miner would.
-    fn read(&mut self, line: &str, said: &str) {
-        if let Some((word, body)) = said.split_once('~').filter(|_| !said.starts_with('{')) {
-            let body: Value = serde_json::from_str(body).expect(said);
-            self.read_xatum(line, word, &body);
+    fn read(&mut self, line: &str, output: &str) {
+        if let Some((message_type, body)) =
+            output.split_once('~').filter(|_| !output.starts_with('{'))
+        {
+            let body: Value = serde_json::from_str(body).expect(output);
+            self.read_xatum(line, message_type, &body);
             return;
         }
-        match self.speaks {
+        match self.protocol {
             GETWORK => {
-                let message: Value = serde_json::from_str(said).expect(said);
+                let message: Value = serde_json::from_str(output).expect(output);
                 self.read_getwork(line, &message);
             }
-            _ => self.read_stratum(line, &without_id(said)),
+            _ => self.read_stratum(line, &without_id(output)),
         }
     }
 
-    fn read_xatum(&mut self, line: &str, word: &str, body: &Value) {
-        match word {
+    fn read_xatum(&mut self, line: &str, message_type: &str, body: &Value) {
+        match message_type {
             "job" => {
                 let work = work_of(STANDARD.decode(body["blob"].as_str().unwrap()).unwrap());
                 self.oracle.job(work, body["diff"].as_u64().unwrap());
             }
             "success" if body["msg"] == "ok" => {
                 let sent = line.split_once('~').filter(|_| !line.trim_start().starts_with('{'));
-                let sent: Sent = serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
+                let sent: Submission =
+                    serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
                 let data = sent.data.unwrap();
                 let data = STANDARD_NO_PAD.decode(data.trim_end_matches('='));
                 self.oracle.accept(&work_of(data.unwrap()));
             }
             _ => {}
         }
-        self.note(word, body["msg"].as_str());
+        self.record_outcome(message_type, body["msg"].as_str());
     }
 
     fn read_getwork(&mut self, line: &str, message: &Value) {
@@ -224,13 +227,13 @@ impl Script {
             let difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
             self.oracle.job(work, difficulty);
         } else if message == "block_accepted" {
-            let sent: Sent = serde_json::from_str(line).unwrap();
+            let sent: Submission = serde_json::from_str(line).unwrap();
             let work = sent.miner_work.or(sent.block_template);
             let work = hex::decode(work.unwrap()).unwrap();
             self.oracle.accept(&work_of(work));
-            self.note("accepted", None);
+            self.record_outcome("accepted", None);
         } else {
-            self.note("rejected", message["block_rejected"].as_str());
+            self.record_outcome("rejected", message["block_rejected"].as_str());
         }
     }
 
@@ -250,12 +253,12 @@ impl Script {
                 };
                 self.oracle.job(work, self.difficulty);
             }
-            Some(other) => self.note(other, None),
-            None => self.read_answer(line, message),
+            Some(other) => self.record_outcome(other, None),
+            None => self.read_response(line, message),
         }
     }
 
-    fn read_answer(&mut self, line: &str, message: &Value) {
+    fn read_response(&mut self, line: &str, message: &Value) {
         if let Some(key) = message["result"].get(3) {
             self.miner_key = bytes32(key);
         }
@@ -267,13 +270,13 @@ impl Script {
             work.nonce = u64::from_str_radix(nonce, 16).unwrap();
             self.oracle.accept(&work);
         }
-        self.note("answer", message["error"]["message"].as_str());
+        self.record_outcome("answer", message["error"]["message"].as_str());
     }
 
     /// Records only a prefix of the message, because the rest may echo the input.
-    fn note(&mut self, what: &str, message: Option<&str>) {
+    fn record_outcome(&mut self, kind: &str, message: Option<&str>) {
         let message: String = message.unwrap_or_default().chars().take(16).collect();
-        self.outcome.push(format!("{what}:{message}"));
+        self.outcome.push(format!("{kind}:{message}"));
     }
 }
 
@@ -283,9 +286,9 @@ fn work_of(bytes: Vec<u8>) -> MinerWork {
 
 /// Parses a stratum line without its ID. The ID is echoed verbatim, so it is valid JSON but may be
 /// an out-of-range number.
-fn without_id(said: &str) -> Value {
-    let parts: BTreeMap<String, Box<RawValue>> = serde_json::from_str(said).expect(said);
+fn without_id(output: &str) -> Value {
+    let parts: BTreeMap<String, Box<RawValue>> = serde_json::from_str(output).expect(output);
     let parts = parts.into_iter().filter(|(key, _)| key != "id");
-    let parts = parts.map(|(key, raw)| (key, serde_json::from_str(raw.get()).expect(said)));
+    let parts = parts.map(|(key, raw)| (key, serde_json::from_str(raw.get()).expect(output)));
     Value::Object(parts.collect())
 }

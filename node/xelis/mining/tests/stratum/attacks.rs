@@ -6,7 +6,7 @@ use std::time::Duration;
 use raftpool_stratum::{Encryption, StratumConfig};
 use raftpool_xelis_mining::GETWORK;
 
-use crate::harness::attack::{Attack, Attackers, Honest};
+use crate::harness::attack::{Attack, Attackers, HonestMiner};
 use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
@@ -25,35 +25,35 @@ fn strict(config: &mut StratumConfig) {
 
 /// Moves the chain beyond the grace period while no honest share is in flight, so that only the
 /// attackers, who keep their first job, are late.
-async fn outdate_the_attackers_job(pool: &Pool, honest: &mut [Honest]) {
+async fn expire_attacker_job(pool: &Pool, honest: &mut [HonestMiner]) {
     let has_job = || pool.ledger_miner(MINER).is_some();
     until_within(PHASE_DEADLINE, "an attacker has a job", has_job).await;
     let newer = template(101 + config().grace_heights);
     pool.new_template(newer.clone());
     for miner in honest {
-        in_time(miner.wait_for_job(&newer)).await.unwrap();
+        with_timeout(miner.wait_for_job(&newer)).await.unwrap();
     }
 }
 
 /// Runs honest miners during an attack, which continues until `is_blocked` returns true.
-async fn honest_miners_bear(
+async fn assert_survives_attack(
     pool: &Pool,
     attack: Attack,
     addresses: u8,
     connections: usize,
-    shut_out: impl Fn(&Pool) -> bool,
+    is_blocked: impl Fn(&Pool) -> bool,
 ) {
     let mut honest = Vec::new();
     for number in 0..HONEST {
-        honest.push(Honest::connect(pool.address(), number).await);
+        honest.push(HonestMiner::connect(pool.address(), number).await);
     }
     // The attackers use the last listener.
-    let door = pool.server.local_addresses().last().copied().unwrap();
-    let attackers = Attackers::start(door, attack, addresses, connections);
+    let target = pool.server.local_addresses().last().copied().unwrap();
+    let attackers = Attackers::start(target, attack, addresses, connections);
     let attempts = u64::from(addresses);
     until("the attack has begun", || attackers.attempts() >= attempts).await;
     if attack == Attack::StaleShares {
-        outdate_the_attackers_job(pool, &mut honest).await;
+        expire_attacker_job(pool, &mut honest).await;
     }
     let work = honest.into_iter().map(|mut miner| async move {
         for _ in 0..SHARES {
@@ -65,16 +65,16 @@ async fn honest_miners_bear(
         miner
     });
     let mut honest = futures_util::future::join_all(work).await;
-    until_within(PHASE_DEADLINE, "the attackers are shut out", || shut_out(pool)).await;
+    until_within(PHASE_DEADLINE, "the attackers are shut out", || is_blocked(pool)).await;
     drop(attackers);
     // A new miner is admitted once the verifiers catch up, and existing miners are unaffected.
     let deadline = tokio::time::Instant::now() + PHASE_DEADLINE;
     // Retrying without a delay would exhaust the miner's connect limit and starve the verifiers.
-    let mut tries = tokio::time::interval(Duration::from_millis(500));
+    let mut retry_interval = tokio::time::interval(Duration::from_millis(500));
     loop {
-        tries.tick().await;
+        retry_interval.tick().await;
         assert!(tokio::time::Instant::now() < deadline, "never let in");
-        if let Some(miner) = Honest::try_connect(pool.address(), HONEST).await {
+        if let Some(miner) = HonestMiner::try_connect(pool.address(), HONEST).await {
             honest.push(miner);
             break;
         }
@@ -87,42 +87,48 @@ async fn honest_miners_bear(
     assert!((0..workers).all(|number| !banned(&format!("honest-{number}"))));
     let credited = pool.ledger_miner(OTHER_MINER).unwrap().shares;
     // Each miner's first and last share, plus those sent during the attack.
-    let wanted = u64::from(HONEST) * u64::from(SHARES + 2) + 2;
-    assert_eq!(credited, wanted);
+    let expected = u64::from(HONEST) * u64::from(SHARES + 2) + 2;
+    assert_eq!(credited, expected);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bad_shares_of_one_address() {
+async fn survives_invalid_shares_from_one_ip() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::InvalidShares, 1, 10, |pool| {
-        pool.bans("worker") >= 3.0 && pool.bans("ip") == 1.0 && pool.not_taken("banned") > 0.0
+    assert_survives_attack(&pool, Attack::InvalidShares, 1, 10, |pool| {
+        pool.bans("worker") >= 3.0
+            && pool.bans("ip") == 1.0
+            && pool.rejected_connections("banned") > 0.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bad_shares_of_two_hundred_addresses() {
+async fn survives_invalid_shares_from_200_ips() {
     let mut config = config();
     strict(&mut config);
     config.bans.shares_min = 2;
     let pool = Pool::with(config).await;
-    honest_miners_bear(&pool, Attack::InvalidShares, 200, 1, |pool| pool.bans("worker") >= 40.0)
-        .await;
+    assert_survives_attack(&pool, Attack::InvalidShares, 200, 1, |pool| {
+        pool.bans("worker") >= 40.0
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_good_share_again_and_again() {
+async fn survives_duplicate_shares() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::DuplicateShares, 1, 10, |pool| pool.bans("worker") >= 3.0)
-        .await;
+    assert_survives_attack(&pool, Attack::DuplicateShares, 1, 10, |pool| {
+        pool.bans("worker") >= 3.0
+    })
+    .await;
 }
 
 /// A stale share costs a hash but does not count towards a ban, so the limits alone must contain
 /// the attack.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn shares_of_a_job_that_becomes_old() {
+async fn survives_stale_shares() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::StaleShares, 1, 10, |pool| {
+    assert_survives_attack(&pool, Attack::StaleShares, 1, 10, |pool| {
         pool.metric("shares_total", Some("stale")) >= 100.0
     })
     .await;
@@ -130,27 +136,27 @@ async fn shares_of_a_job_that_becomes_old() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bad_works_over_getwork() {
+async fn survives_invalid_getwork_shares() {
     let mut config = config();
     strict(&mut config);
     let getwork = tls::listener(GETWORK, Encryption::Plain);
     config.listeners.push(getwork);
     let pool = Pool::with(config).await;
-    honest_miners_bear(&pool, Attack::GetworkShares, 1, 10, |pool| {
+    assert_survives_attack(&pool, Attack::GetworkShares, 1, 10, |pool| {
         pool.bans("worker") >= 3.0 && pool.bans("ip") == 1.0
     })
     .await;
 }
 
 #[tokio::test]
-async fn half_a_request_and_nothing_more() {
+async fn survives_slowloris() {
     // The short timeout applies to the honest miners too.
     hide_stalls();
     let mut config = config();
     strict(&mut config);
     config.hello_timeout_ms = 500;
     let pool = Pool::with(config).await;
-    honest_miners_bear(&pool, Attack::SlowLoris, 20, 30, |pool| {
+    assert_survives_attack(&pool, Attack::SlowLoris, 20, 30, |pool| {
         pool.disconnects("hello") >= 100.0
             && pool.metric("connections_refused_total", None) >= 100.0
     })
@@ -158,36 +164,36 @@ async fn half_a_request_and_nothing_more() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lines_of_a_mebibyte() {
+async fn survives_oversized_lines() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::LongLines, 10, 5, |pool| {
+    assert_survives_attack(&pool, Attack::LongLines, 10, 5, |pool| {
         pool.disconnects("oversized") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn brackets_in_brackets() {
+async fn survives_deeply_nested_json() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::DeepJson, 10, 5, |pool| {
+    assert_survives_attack(&pool, Attack::DeepJson, 10, 5, |pool| {
         pool.disconnects("malformed") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_that_are_closed_at_once() {
+async fn survives_connection_storm() {
     let pool = Pool::configured(strict).await;
-    honest_miners_bear(&pool, Attack::ConnectStorm, 5, 5, |pool| {
-        pool.not_taken("too_fast") >= 100.0
+    assert_survives_attack(&pool, Attack::ConnectStorm, 5, 5, |pool| {
+        pool.rejected_connections("too_fast") >= 100.0
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn greetings_of_tls_with_nonsense_behind() {
+async fn survives_tls_garbage() {
     let pool = Pool::with_tls(Encryption::Both, strict).await;
-    honest_miners_bear(&pool, Attack::TlsGarbage, 10, 5, |pool| {
+    assert_survives_attack(&pool, Attack::TlsGarbage, 10, 5, |pool| {
         pool.disconnects("tls") >= 50.0 && pool.bans("ip") == 10.0
     })
     .await;

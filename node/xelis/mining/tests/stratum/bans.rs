@@ -5,7 +5,7 @@ use std::time::Duration;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BanWorker, LiftBan};
-use raftpool_stratum::{BanConfig, LocalBanOf, StratumConfig};
+use raftpool_stratum::{BanConfig, LocalBanTarget, StratumConfig};
 use serde_json::Value;
 use tokio::io::AsyncWriteExt;
 
@@ -33,7 +33,7 @@ async fn flood(client: &mut Client) -> (Value, String) {
         match client.raw_line().await {
             None => break,
             Some(line) if line.contains("banned for") => {
-                let last = client.last_words().await.unwrap();
+                let last = client.last_line().await.unwrap();
                 return (serde_json::from_str(&line).unwrap(), last);
             }
             Some(_) => {}
@@ -52,7 +52,7 @@ fn lift(pool: &Pool, name: &str) -> Outcome {
     pool.cluster.command(1, lift)
 }
 
-fn ban_by_hand(pool: &Pool, name: &str, duration_ms: u64) {
+fn ban_manually(pool: &Pool, name: &str, duration_ms: u64) {
     let now_ms = 1_700_000_000_000;
     let ban = Body::BanWorker(BanWorker {
         miner: MINER.into(),
@@ -64,30 +64,30 @@ fn ban_by_hand(pool: &Pool, name: &str, duration_ms: u64) {
 }
 
 /// Returns the response to a login that must be rejected.
-async fn refused(pool: &Pool, name: &str) -> Value {
+async fn rejected(pool: &Pool, name: &str) -> Value {
     let mut client = pool.connect().await;
-    client.ask_in(&worker(name), "x").await;
-    let answer = client.answer(2).await;
+    client.send_login(&worker(name), "x").await;
+    let response = client.response(2).await;
     assert_eq!(client.raw_line().await, None, "closed at once");
-    answer
+    response
 }
 
 #[tokio::test]
-async fn a_worker_of_bad_shares_is_told_why_closed_and_refused_and_others_are_not() {
+async fn bad_shares_ban_only_that_worker_with_reason() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut honest = pool.miner(&worker("honest"), "x").await;
     let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
-    let mut twin = pool.miner(&worker("bad"), "x").await;
-    let (answer, last) = flood(&mut bad).await;
-    assert_refused(&answer, 23, "low difficulty");
-    assert_refused(&answer, 23, "banned for another 600 s");
-    assert_refused(&answer, 23, "10 of its 10 shares");
+    let mut second_connection = pool.miner(&worker("bad"), "x").await;
+    let (response, last) = flood(&mut bad).await;
+    assert_rejected(&response, 23, "low difficulty");
+    assert_rejected(&response, 23, "banned for another 600 s");
+    assert_rejected(&response, 23, "10 of its 10 shares");
     assert!(last.contains("banned for another"), "{last}");
     // The worker's other connection is also closed with the reason.
-    twin.assert_closed_with("10 of its 10 shares").await;
+    second_connection.assert_closed_with("10 of its 10 shares").await;
     pool.until_disconnects("banned", 2.0).await;
 
-    assert_refused(&refused(&pool, "bad").await, 24, "banned for another");
+    assert_rejected(&rejected(&pool, "bad").await, 24, "banned for another");
     assert_eq!(pool.metric("banned_refusals_total", Some("worker")), 1.0);
     assert_eq!(pool.bans("worker"), 1.0);
     assert_eq!(pool.bans("ip"), 0.0);
@@ -102,28 +102,28 @@ async fn a_worker_of_bad_shares_is_told_why_closed_and_refused_and_others_are_no
 }
 
 #[tokio::test]
-async fn garbage_on_an_old_job_counts_like_any_other() {
+async fn invalid_shares_on_old_job_count_towards_ban() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
     pool.new_template(template(110));
     until("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
     let job = bad.job.clone().unwrap();
-    assert_refused(&bad.submit(&job.id, 1_000).await, 23, "low difficulty");
+    assert_rejected(&bad.submit(&job.id, 1_000).await, 23, "low difficulty");
     bad.job = Some(job);
     let (_, last) = flood(&mut bad).await;
     assert!(last.contains("10 of its 10 shares"), "{last}");
 }
 
 #[tokio::test]
-async fn a_ban_made_by_one_node_holds_on_another_and_is_lifted_on_both() {
+async fn ban_applies_and_is_lifted_on_all_nodes() {
     let first = Pool::with(with_bans(|_| {})).await;
     let second = Pool::over(with_bans(|_| {}), first.cluster.clone(), 2).await;
-    let mut there = second.miner(&worker("bad"), "x").await;
+    let mut remote_miner = second.miner(&worker("bad"), "x").await;
     let mut bad = first.miner(&worker("bad"), TOO_HARD).await;
     flood(&mut bad).await;
-    there.assert_closed_with("10 of its 10 shares").await;
+    remote_miner.assert_closed_with("10 of its 10 shares").await;
     for pool in [&first, &second] {
-        assert_refused(&refused(pool, "bad").await, 24, "banned for another");
+        assert_rejected(&rejected(pool, "bad").await, 24, "banned for another");
     }
     assert_eq!(lift(&first, "bad"), Outcome::Done);
     for pool in [&first, &second] {
@@ -134,14 +134,14 @@ async fn a_ban_made_by_one_node_holds_on_another_and_is_lifted_on_both() {
 }
 
 #[tokio::test]
-async fn a_ban_ends_by_itself() {
+async fn ban_expires() {
     let pool = Pool::with(with_bans(|_| {})).await;
-    ban_by_hand(&pool, "rig", 200);
-    assert_refused(&refused(&pool, "rig").await, 24, "by hand");
+    ban_manually(&pool, "rig", 200);
+    assert_rejected(&rejected(&pool, "rig").await, 24, "by hand");
     // The test clock advances only when read, by one millisecond each time.
     loop {
         let mut client = pool.connect().await;
-        client.ask_in(&worker("rig"), "x").await;
+        client.send_login(&worker("rig"), "x").await;
         if client.next_job_or_end().await {
             return;
         }
@@ -149,44 +149,44 @@ async fn a_ban_ends_by_itself() {
 }
 
 #[tokio::test]
-async fn without_a_quorum_a_ban_is_this_nodes_alone_and_can_be_lifted_there() {
+async fn ban_without_quorum_is_local_and_can_be_lifted() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
     pool.cluster.close();
     flood(&mut bad).await;
-    assert_refused(&refused(&pool, "bad").await, 24, "banned");
+    assert_rejected(&rejected(&pool, "bad").await, 24, "banned");
     let bans = pool.server.local_bans();
-    let who = LocalBanOf::Worker { address: MINER.into(), worker: "bad".into() };
-    assert!(bans.len() == 1 && bans[0].who == who, "{bans:?}");
-    assert!(pool.server.lift_local_ban(&who));
-    assert!(!pool.server.lift_local_ban(&who));
+    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "bad".into() };
+    assert!(bans.len() == 1 && bans[0].who == target, "{bans:?}");
+    assert!(pool.server.lift_local_ban(&target));
+    assert!(!pool.server.lift_local_ban(&target));
     pool.miner(&worker("bad"), "x").await;
     pool.cluster.open();
 }
 
 /// Guarantee P7: rejections caused by a lost node or quorum do not count against the miner.
 #[tokio::test]
-async fn what_a_failover_brings_along_counts_against_nobody() {
+async fn failover_rejections_do_not_count_towards_ban() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut miner = pool.miner(&worker("rig"), "x").await;
     let job = miner.job.clone().unwrap();
     // Shares for jobs from the miner's previous node.
     for nonce in 0..30 {
-        let (code, _) = refusal(&miner.submit("00000bad00000001", nonce).await);
+        let (code, _) = rejection(&miner.submit("00000bad00000001", nonce).await);
         assert_eq!(code, 21);
     }
     // Resubmissions of a share that is waiting for a quorum.
-    let waiting = pool.cluster.hold_up(miner.send_share(&job.id, 1)).await;
+    let waiting = pool.cluster.hold_proposal(miner.send_share(&job.id, 1)).await;
     for _ in 0..30 {
-        assert_eq!(refusal(&miner.submit(&job.id, 1).await).0, 22);
+        assert_eq!(rejection(&miner.submit(&job.id, 1).await).0, 22);
     }
     pool.cluster.open();
-    assert!(is_accepted(&miner.answer(waiting).await));
+    assert!(is_accepted(&miner.response(waiting).await));
     // Stale shares.
     pool.new_template(template(110));
     until("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
     for nonce in 100..130 {
-        assert_refused(&miner.submit(&job.id, nonce).await, 21, "stale");
+        assert_rejected(&miner.submit(&job.id, nonce).await, 21, "stale");
     }
     let job = miner.job.clone().unwrap();
     assert!(is_accepted(&miner.submit(&job.id, 2).await));
@@ -195,10 +195,10 @@ async fn what_a_failover_brings_along_counts_against_nobody() {
 
 /// Guarantee P7: a miner may resend a share while the pool is slow to verify it.
 #[tokio::test]
-async fn copies_of_a_share_that_is_still_being_checked_count_against_nobody() {
+async fn duplicates_of_unverified_share_do_not_count_towards_ban() {
     let pool = Pool::with(StratumConfig {
         shares_in_flight_per_connection: 500,
-        stranger_requests_per_second: 1_000_000,
+        unproven_requests_per_second: 1_000_000,
         ..with_bans(|_| {})
     })
     .await;
@@ -212,10 +212,10 @@ async fn copies_of_a_share_that_is_still_being_checked_count_against_nobody() {
     impatient.send_bytes(copies.as_bytes()).await;
     let mut accepted = 0;
     for _ in 0..30 {
-        let answer = impatient.line().await;
-        match is_accepted(&answer) {
+        let response = impatient.line().await;
+        match is_accepted(&response) {
             true => accepted += 1,
-            false => assert_eq!(refusal(&answer).0, 22, "{answer}"),
+            false => assert_eq!(rejection(&response).0, 22, "{response}"),
         }
     }
     assert_eq!(accepted, 1);
@@ -224,38 +224,38 @@ async fn copies_of_a_share_that_is_still_being_checked_count_against_nobody() {
 }
 
 #[tokio::test]
-async fn a_clock_that_is_wrong_counts_against_nobody() {
+async fn wrong_clock_does_not_count_towards_ban() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut client = pool.getwork_miner(MINER, "rig").await;
-    let right = client.job.clone().unwrap().work;
+    let valid = client.job.clone().unwrap().work;
     for nonce in 0..15 {
-        for (timestamp_ms, word) in
-            [(right.timestamp_ms - 2_000, "earlier"), (right.timestamp_ms + 60_000, "ahead")]
+        for (timestamp_ms, expected) in
+            [(valid.timestamp_ms - 2_000, "earlier"), (valid.timestamp_ms + 60_000, "ahead")]
         {
-            let mut wrong = right;
+            let mut wrong = valid;
             (wrong.nonce, wrong.timestamp_ms) = (nonce, timestamp_ms);
             let reason = client.submit(&wrong).await.unwrap_err();
-            assert!(reason.contains(word), "{reason}");
+            assert!(reason.contains(expected), "{reason}");
         }
     }
-    assert_eq!(client.submit(&right).await, Ok(()));
+    assert_eq!(client.submit(&valid).await, Ok(()));
     assert_eq!(pool.metric("bans_total", None), 0.0);
 }
 
 #[tokio::test]
-async fn a_reconnect_washes_nothing_away_and_a_good_ratio_bears_bad_shares() {
+async fn bad_share_ratio_survives_reconnect_and_good_shares_offset_it() {
     let pool = Pool::with(with_bans(|bans| bans.shares_min = 20)).await;
     let bad_shares = async |mut client: Client, count: u64| {
         for nonce in 0..count {
-            assert_eq!(refusal(&client.share(nonce).await).0, 23);
+            assert_eq!(rejection(&client.share(nonce).await).0, 23);
         }
         client
     };
     drop(bad_shares(pool.miner(&worker("bad"), TOO_HARD).await, 12).await);
     assert_eq!(pool.metric("bans_total", None), 0.0);
     let mut again = pool.miner(&worker("bad"), TOO_HARD).await;
-    let (answer, _) = flood(&mut again).await;
-    assert_refused(&answer, 23, "20 of its 20 shares");
+    let (response, _) = flood(&mut again).await;
+    assert_rejected(&response, 23, "20 of its 20 shares");
 
     // Thirty good shares offset twenty bad ones.
     let mut good = pool.miner(&worker("good"), "x").await;
@@ -268,7 +268,7 @@ async fn a_reconnect_washes_nothing_away_and_a_good_ratio_bears_bad_shares() {
 }
 
 #[tokio::test]
-async fn the_address_comes_last_and_not_while_more_of_its_miners_are_good() {
+async fn ip_is_banned_only_when_bad_workers_outnumber_good() {
     let pool = Pool::with(with_bans(|bans| bans.workers_per_ip = 2)).await;
     let mut good = Vec::new();
     for number in 0..2 {
@@ -284,43 +284,43 @@ async fn the_address_comes_last_and_not_while_more_of_its_miners_are_good() {
     let mut bad = pool.miner(&worker("bad2"), TOO_HARD).await;
     flood(&mut bad).await;
     until("the address is refused", || pool.bans("ip") == 1.0).await;
-    let words = pool.connect().await.last_words().await.unwrap();
-    assert!(words.contains("several of its workers"), "{words}");
-    assert_eq!(pool.not_taken("banned"), 1.0);
+    let message = pool.connect().await.last_line().await.unwrap();
+    assert!(message.contains("several of its workers"), "{message}");
+    assert_eq!(pool.rejected_connections("banned"), 1.0);
     // Existing connections stay open.
     assert!(is_accepted(&good[0].share(2).await));
-    let ip = LocalBanOf::Ip([127, 0, 0, 1].into());
+    let ip = LocalBanTarget::Ip([127, 0, 0, 1].into());
     assert!(pool.server.local_bans().iter().any(|ban| ban.who == ip));
     assert!(pool.server.lift_local_ban(&ip));
     pool.miner(&worker("good0"), "x").await;
 }
 
 #[tokio::test]
-async fn an_address_that_only_sends_garbage_is_refused_for_some_time() {
+async fn ip_sending_only_garbage_is_banned() {
     let pool = Pool::with(with_bans(|bans| bans.garbage_per_ip = 3)).await;
     for round in 0..3 {
         let mut client = pool.connect().await;
         client.send_bytes(b"\xff\xfe\xfd\n").await;
-        client.last_words().await;
+        client.last_line().await;
         pool.until_disconnects("binary", f64::from(round + 1)).await;
     }
     until("the address is refused", || pool.bans("ip") == 1.0).await;
-    let words = pool.connect().await.last_words().await.unwrap();
-    assert!(words.contains("sent malformed data"), "{words}");
+    let message = pool.connect().await.last_line().await.unwrap();
+    assert!(message.contains("sent malformed data"), "{message}");
 }
 
 #[tokio::test]
-async fn bans_can_be_off() {
+async fn bans_can_be_disabled() {
     let pool = Pool::with(with_bans(|bans| bans.bad_percent = 0)).await;
     let mut bad = pool.miner(MINER, TOO_HARD).await;
     for nonce in 0..30 {
-        assert_eq!(refusal(&bad.share(nonce).await).0, 23);
+        assert_eq!(rejection(&bad.share(nonce).await).0, 23);
     }
     assert_eq!(pool.metric("bans_total", None), 0.0);
 }
 
 #[tokio::test]
-async fn the_last_places_are_for_workers_the_ledger_knows() {
+async fn last_connections_are_reserved_for_known_workers() {
     let pool = Pool::with(StratumConfig {
         connections_max: 10,
         reserve_for_known_percent: 50,
@@ -332,26 +332,26 @@ async fn the_last_places_are_for_workers_the_ledger_knows() {
     drop(known);
     until("it is gone", || pool.server.connections() == 0).await;
 
-    let mut strangers = Vec::new();
+    let mut new_workers = Vec::new();
     for number in 0..5 {
-        strangers.push(pool.miner(&worker(&format!("new{number}")), "x").await);
+        new_workers.push(pool.miner(&worker(&format!("new{number}")), "x").await);
     }
-    let answer = refused(&pool, "late").await;
-    assert_refused(&answer, 20, "reserves its remaining connections for known workers");
+    let response = rejected(&pool, "late").await;
+    assert_rejected(&response, 20, "reserves its remaining connections for known workers");
     assert_eq!(pool.metric("shed_total", Some("connections")), 1.0);
     let mut known = pool.miner(&worker("known"), "x").await;
     assert!(is_accepted(&known.share(2).await));
 }
 
 #[tokio::test]
-async fn a_proxy_is_not_closed_for_a_sub_worker_that_would_not_be_let_in() {
+async fn rejected_sub_worker_does_not_close_proxy() {
     let pool = Pool::with(StratumConfig {
         connections_max: 10,
         reserve_for_known_percent: 50,
         ..config()
     })
     .await;
-    ban_by_hand(&pool, "bad", 600_000);
+    ban_manually(&pool, "bad", 600_000);
     let mut proxy = pool.miner(&worker("proxy"), "x").await;
     let mut others = Vec::new();
     for number in 0..4 {
@@ -361,9 +361,9 @@ async fn a_proxy_is_not_closed_for_a_sub_worker_that_would_not_be_let_in() {
     until("the node is nearly full", || pool.server.connections() == 6).await;
     assert_eq!(proxy.authorize(&worker("sub"), "x").await["result"], true);
     assert_eq!(pool.metric("shed_total", None), 0.0);
-    assert_refused(&proxy.authorize(&worker("bad"), "x").await, 24, "by hand");
+    assert_rejected(&proxy.authorize(&worker("bad"), "x").await, 24, "by hand");
     for _ in 0..6 {
-        assert_eq!(refusal(&proxy.authorize("nobody", "x").await).0, 24);
+        assert_eq!(rejection(&proxy.authorize("nobody", "x").await).0, 24);
     }
     assert!(is_accepted(&proxy.share(1).await));
     let sessions = pool.server.sessions();
@@ -371,39 +371,39 @@ async fn a_proxy_is_not_closed_for_a_sub_worker_that_would_not_be_let_in() {
 }
 
 #[tokio::test]
-async fn while_the_verifiers_are_busy_only_known_workers_are_let_in() {
+async fn only_known_workers_are_admitted_while_verifiers_are_busy() {
     let pool = Pool::configured(|config| config.verification_queue_max = 40).await;
     let mut known = pool.miner(&worker("known"), "x").await;
     assert!(is_accepted(&known.share(1).await));
     let mut flooder = pool.miner(OTHER_MINER, "x").await;
     let job = flooder.job.clone().unwrap();
-    let mut refused_with = None;
+    let mut shed_count = None;
     let deadline = tokio::time::Instant::now() + DEADLINE;
     let mut nonce = 0;
-    while refused_with.is_none() {
+    while shed_count.is_none() {
         assert!(tokio::time::Instant::now() < deadline, "never busy");
         let lines = share_lines(&job.id, nonce..nonce + 60);
         nonce += 60;
         flooder.send_bytes(lines.as_bytes()).await;
-        let mut stranger = pool.connect().await;
-        stranger.ask_in(&worker("new"), "x").await;
-        if !stranger.next_job_or_end().await {
-            refused_with = Some(pool.metric("shed_total", Some("verification")));
+        let mut new_worker = pool.connect().await;
+        new_worker.send_login(&worker("new"), "x").await;
+        if !new_worker.next_job_or_end().await {
+            shed_count = Some(pool.metric("shed_total", Some("verification")));
         }
     }
-    assert!(refused_with.is_some_and(|count| count > 0.0));
+    assert!(shed_count.is_some_and(|count| count > 0.0));
     pool.miner(&worker("known"), "x").await;
 }
 
 #[tokio::test]
-async fn one_address_cannot_fill_the_verifiers_queue() {
+async fn one_ip_cannot_fill_verification_queue() {
     let pool = Pool::configured(|config| config.unverified_shares_per_ip_max = 5).await;
     let mut flooder = pool.miner(MINER, "x").await;
     let job = flooder.job.clone().unwrap();
     let lines = share_lines(&job.id, 0..60);
     flooder.send_bytes(lines.as_bytes()).await;
-    let (mut accepted, mut refused) = (0, 0);
-    while accepted + refused < 60 {
+    let (mut accepted, mut rejected) = (0, 0);
+    while accepted + rejected < 60 {
         let line = flooder.line().await;
         if !line["method"].is_null() {
             continue;
@@ -412,12 +412,12 @@ async fn one_address_cannot_fill_the_verifiers_queue() {
             accepted += 1;
             continue;
         }
-        assert_refused(&line, 20, "from this IP address");
-        refused += 1;
+        assert_rejected(&line, 20, "from this IP address");
+        rejected += 1;
     }
-    assert!(accepted >= 5 && refused > 0, "{accepted} accepted");
+    assert!(accepted >= 5 && rejected > 0, "{accepted} accepted");
     let counted = pool.metric("verification_refused_total", Some("ip"));
-    assert_eq!(counted, f64::from(refused));
+    assert_eq!(counted, f64::from(rejected));
     // The limit is temporary, so later shares are accepted.
     assert!(is_accepted(&flooder.submit(&job.id, 1_000).await));
     tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown()).await.unwrap();
@@ -425,33 +425,33 @@ async fn one_address_cannot_fill_the_verifiers_queue() {
 
 /// Worker names are public, so bad shares from an impostor must not get the real worker banned.
 #[tokio::test]
-async fn who_takes_another_ones_name_is_banned_alone() {
+async fn impostor_is_banned_without_affecting_real_worker() {
     let pool = Pool::with(with_bans(|_| {})).await;
     let mut owner = pool.miner(&worker("rig"), "d=1").await;
     for nonce in 1..=20 {
         assert!(is_accepted(&owner.share(nonce).await));
     }
-    let elsewhere = async || {
+    let connect_from_other_ip = async || {
         let stream = attack::connect(pool.address(), [127, 9, 9, 9].into()).await;
         Client::over(stream.unwrap())
     };
-    let mut thief = elsewhere().await.logged_in(&worker("rig"), TOO_HARD).await;
-    let (answer, last) = flood(&mut thief).await;
-    assert_refused(&answer, 23, "at this IP address is banned");
+    let mut impostor = connect_from_other_ip().await.logged_in(&worker("rig"), TOO_HARD).await;
+    let (response, last) = flood(&mut impostor).await;
+    assert_rejected(&response, 23, "at this IP address is banned");
     assert!(last.contains("at this IP address is banned"), "{last}");
 
     assert_eq!(ban_of(&pool, "rig"), None, "no other node hears of it");
     assert!(is_accepted(&owner.share(100).await));
     let mut again = pool.miner(&worker("rig"), "d=1").await;
     assert!(is_accepted(&again.share(101).await));
-    let mut thief = elsewhere().await;
-    thief.ask_in(&worker("rig"), "x").await;
-    thief.assert_closed_with("at this IP address is banned").await;
+    let mut impostor = connect_from_other_ip().await;
+    impostor.send_login(&worker("rig"), "x").await;
+    impostor.assert_closed_with("at this IP address is banned").await;
 
     let [local] = &pool.server.local_bans()[..] else {
         panic!("one ban");
     };
     assert!(local.reason.contains("127.9.9.9"), "{}", local.reason);
-    let who = LocalBanOf::Worker { address: MINER.into(), worker: "rig".into() };
-    assert!(pool.server.lift_local_ban(&who) && pool.server.local_bans().is_empty());
+    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "rig".into() };
+    assert!(pool.server.lift_local_ban(&target) && pool.server.local_bans().is_empty());
 }

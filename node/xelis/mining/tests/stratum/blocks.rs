@@ -8,7 +8,7 @@ use crate::harness::clock::hide_stalls;
 use crate::harness::*;
 
 #[tokio::test]
-async fn a_block_is_submitted_and_recorded_once() {
+async fn block_is_submitted_and_recorded_once() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 2, "x").await;
     let nonce = client.find_nonce(&job, 2, true, 0);
@@ -22,13 +22,13 @@ async fn a_block_is_submitted_and_recorded_once() {
     assert_eq!((block.miner.as_str(), block.height, block.heights_late), (MINER, 101, 0));
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1, "the share is booked with the block");
 
-    assert_eq!(refusal(&client.submit(&job.id, nonce).await).0, 22);
+    assert_eq!(rejection(&client.submit(&job.id, nonce).await).0, 22);
     assert_eq!(pool.daemon.blocks.lock().len(), 1);
     assert_eq!(pool.totals().blocks, 1);
 }
 
 #[tokio::test]
-async fn shares_and_blocks_carry_what_their_template_says_that_its_block_pays() {
+async fn shares_and_blocks_carry_template_reward() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
@@ -57,13 +57,13 @@ async fn shares_and_blocks_carry_what_their_template_says_that_its_block_pays() 
 }
 
 #[tokio::test]
-async fn a_block_is_submitted_before_it_is_booked_and_without_a_quorum() {
+async fn block_is_submitted_before_recording_even_without_quorum() {
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.cluster.close();
     let share = client.send_share(&job.id, 7).await;
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
-    assert_refused(&client.answer(share).await, 20, "quorum");
+    assert_rejected(&client.response(share).await, 20, "quorum");
     assert_eq!(pool.totals().blocks, 0);
     pool.cluster.open();
     until("it is recorded", || pool.totals().blocks == 1).await;
@@ -71,7 +71,7 @@ async fn a_block_is_submitted_before_it_is_booked_and_without_a_quorum() {
 }
 
 #[tokio::test]
-async fn recording_is_repeated_until_it_is_stored() {
+async fn block_recording_is_retried_until_committed() {
     for fault in FAULTS {
         let pool = Pool::start().await;
         let (mut client, job) = miner_on(&pool, 1, "x").await;
@@ -83,7 +83,7 @@ async fn recording_is_repeated_until_it_is_stored() {
 }
 
 #[tokio::test]
-async fn a_submission_no_daemon_took_is_tried_again() {
+async fn failed_submission_is_retried() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.daemon.failures.store(2, Ordering::Relaxed);
@@ -93,29 +93,29 @@ async fn a_submission_no_daemon_took_is_tried_again() {
 }
 
 #[tokio::test]
-async fn a_block_refused_for_now_is_submitted_until_it_is_taken() {
+async fn temporarily_rejected_block_is_retried_until_accepted() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
     // The template's daemon restarts without its mempool, and another daemon lags behind.
-    let for_now = ["NOT_FOUND_ON_DISK", "INVALID_TIPS_NOT_FOUND", "UNSPECIFIED"];
-    pool.daemon.refusals.lock().extend(for_now);
+    let transient_errors = ["NOT_FOUND_ON_DISK", "INVALID_TIPS_NOT_FOUND", "UNSPECIFIED"];
+    pool.daemon.rejections.lock().extend(transient_errors);
     assert!(is_accepted(&client.submit(&job.id, 7).await));
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
     let count = |result| pool.metric("block_submissions_total", Some(result));
     assert_eq!((count("refused_for_now"), count("refused")), (3.0, 0.0));
 
-    pool.daemon.refusals.lock().push_back("INVALID_DIFFICULTY");
+    pool.daemon.rejections.lock().push_back("INVALID_DIFFICULTY");
     assert!(is_accepted(&client.submit(&job.id, 8).await));
     until("it is refused for good", || count("refused") == 1.0).await;
     assert_eq!(pool.daemon.blocks.lock().len(), 1);
 }
 
 #[tokio::test]
-async fn a_block_is_given_up_when_the_chain_is_stable_above_it() {
+async fn submission_stops_when_stable_height_passes_block() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.daemon.stable_height.store(101, Ordering::Relaxed);
-    pool.daemon.refusals.lock().extend(["UNSPECIFIED"; 1_000]);
+    pool.daemon.rejections.lock().extend(["UNSPECIFIED"; 1_000]);
     assert!(is_accepted(&client.submit(&job.id, 7).await));
     let count = |result| pool.metric("block_submissions_total", Some(result));
     until("it is tried again", || count("refused_for_now") >= 2.0).await;
@@ -125,7 +125,7 @@ async fn a_block_is_given_up_when_the_chain_is_stable_above_it() {
 }
 
 #[tokio::test]
-async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
+async fn job_is_never_earlier_than_parents_in_any_protocol() {
     hide_stalls();
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
     // The parents' timestamp is ahead of the daemon's clock, which the template uses.
@@ -150,24 +150,24 @@ async fn no_miner_gets_a_job_that_is_earlier_than_its_parents() {
 }
 
 #[tokio::test]
-async fn a_block_counts_however_late_it_is() {
+async fn block_on_stale_job_is_accepted() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 2, "x").await;
     pool.new_template(template(110));
     client.next_job().await;
     let low = client.find_nonce(&job, 2, false, 0);
-    assert_eq!(refusal(&client.submit(&job.id, low).await).0, 21, "no block, and too late");
+    assert_eq!(rejection(&client.submit(&job.id, low).await).0, 21, "no block, and too late");
     let nonce = client.find_nonce(&job, 2, true, 0);
     assert!(is_accepted(&client.submit(&job.id, nonce).await));
     until("it is submitted", || pool.daemon.blocks.lock().len() == 1).await;
     let hash = client.work(&job, nonce).block_hash();
     assert_eq!(pool.read(|view| view.block(&hash.0)).unwrap().heights_late, 9);
-    let late = pool.read(|view| view.lateness());
-    assert_eq!((late.blocks, late.fates[9].maturing), (1, 1));
+    let late = pool.read(|view| view.block_delays());
+    assert_eq!((late.blocks, late.outcomes[9].maturing), (1, 1));
 }
 
 #[tokio::test]
-async fn no_share_is_harder_than_a_block() {
+async fn share_difficulty_is_capped_at_network_difficulty() {
     let pool = Pool::start().await;
     let (mut client, job) = miner_on(&pool, 2, "d=1000").await;
     assert_eq!(job.difficulty, 2);

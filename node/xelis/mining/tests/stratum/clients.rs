@@ -3,38 +3,42 @@
 use raftpool_pow::Algorithm;
 use tokio::net::TcpStream;
 
-use crate::emulators::{Answer, Emulator, GetworkEmulator, GetworkKind, Kind, Wire, XatumEmulator};
+use crate::emulators::{
+    Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, Wire, XatumEmulator,
+};
 use crate::harness::tls::*;
 use crate::harness::*;
 
-const BOTH: [Protection; 2] = [Protection::Plain, Protection::Tls];
+const BOTH: [Transport; 2] = [Transport::Plain, Transport::Tls];
 
 #[tokio::test]
-async fn every_known_miner_mines_and_understands_why_a_share_is_refused() {
+async fn known_miners_mine_and_parse_rejections() {
     for algorithm in [Algorithm::V3, Algorithm::V2] {
         // No server task runs in between, so this is the first template that the server sees.
         let pool = Pool::one_port().await;
         let mut first = template(100);
         first.algorithm = algorithm;
         pool.new_template(first);
-        for kind in Kind::of(algorithm) {
-            mines_and_understands(&pool, kind).await;
+        for kind in Kind::supporting(algorithm) {
+            assert_mines_and_parses_rejection(&pool, kind).await;
         }
     }
 }
 
-async fn mines_and_understands(pool: &Pool, kind: Kind) {
+async fn assert_mines_and_parses_rejection(pool: &Pool, kind: Kind) {
     for protection in BOTH {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let name = format!("{kind:?}-{protection:?}");
         println!("{name}");
         let mut miner = Emulator::login(kind, wire, MINER, &name).await.unwrap();
         for _ in 0..3 {
-            assert_eq!(miner.share(true).await, Ok(Answer::Accepted), "{name}");
+            assert_eq!(miner.share(true).await, Ok(ShareResponse::Accepted), "{name}");
         }
-        match miner.share_for_no_job().await.unwrap() {
-            Answer::Refused(words) => assert!(words.contains("job not found"), "{words}"),
-            Answer::Accepted => panic!("{name}: a share for no job was accepted"),
+        match miner.share_for_unknown_job().await.unwrap() {
+            ShareResponse::Rejected(message) => {
+                assert!(message.contains("job not found"), "{message}")
+            }
+            ShareResponse::Accepted => panic!("{name}: a share for no job was accepted"),
         }
         let session = pool.server.sessions().pop().unwrap();
         assert_eq!((&*session.worker, session.accepted), (&*name, 3));
@@ -44,7 +48,7 @@ async fn mines_and_understands(pool: &Pool, kind: Kind) {
 }
 
 #[tokio::test]
-async fn a_miner_gets_the_difficulty_it_asks_for_and_jobs_of_its_own_spelling() {
+async fn miner_gets_requested_difficulty_and_algorithm_spelling() {
     let pool = Pool::one_port().await;
     for protection in BOTH {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
@@ -57,20 +61,20 @@ async fn a_miner_gets_the_difficulty_it_asks_for_and_jobs_of_its_own_spelling() 
 }
 
 #[tokio::test]
-async fn a_miner_that_cannot_hash_what_is_mined_is_told_so() {
+async fn unsupported_algorithm_is_reported_to_miner() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     client
         .send(r#"{"id":1,"method":"mining.subscribe","params":["tnn-miner/0.5",["xel/1"]]}"#)
         .await;
-    let (code, words) = refusal(&client.answer(1).await);
-    assert!(code == 20 && words.contains("this pool mines xel/v3"), "{words}");
+    let (code, message) = rejection(&client.response(1).await);
+    assert!(code == 20 && message.contains("this pool mines xel/v3"), "{message}");
     let print = client.line().await;
-    assert_eq!((&print["method"], &print["params"][1]), (&"mining.print".into(), &words.into()));
+    assert_eq!((&print["method"], &print["params"][1]), (&"mining.print".into(), &message.into()));
 }
 
 #[tokio::test]
-async fn every_known_miner_over_getwork_and_xatum_mines() {
+async fn known_getwork_and_xatum_miners_mine() {
     let pool = Pool::one_port().await;
     let http = pool.serve_http().await;
     // These emulators do not hash, so the difficulty must be fixed at 1.
@@ -82,7 +86,7 @@ async fn every_known_miner_over_getwork_and_xatum_mines() {
         let mut miner = miner.await.unwrap();
         assert_eq!(miner.difficulty, 1, "{name}");
         for _ in 0..3 {
-            assert_eq!(miner.share().await, Ok(Answer::Accepted), "{name}");
+            assert_eq!(miner.share().await, Ok(ShareResponse::Accepted), "{name}");
         }
         let worker = pool.ledger_worker(MINER, &kind.worker(&name));
         assert_eq!(worker.unwrap().shares, 3, "{name}");
@@ -92,7 +96,7 @@ async fn every_known_miner_over_getwork_and_xatum_mines() {
         let wire: Box<dyn Wire> = Box::new(pool.wire(protection).await);
         let mut miner = XatumEmulator::login(wire, &user, &name).await.unwrap();
         for _ in 0..3 {
-            assert_eq!(miner.share().await, Ok(Answer::Accepted), "{name}");
+            assert_eq!(miner.share().await, Ok(ShareResponse::Accepted), "{name}");
         }
         assert_eq!(pool.ledger_worker(MINER, &name).unwrap().shares, 3);
     }

@@ -4,7 +4,7 @@ use raftpool_stratum::{StratumConfig, Verification};
 
 use crate::harness::*;
 
-fn quick(interval_ms: u64) -> StratumConfig {
+fn config_with_interval(interval_ms: u64) -> StratumConfig {
     StratumConfig {
         target_share_interval_ms: interval_ms,
         job_refresh_ms: 20,
@@ -14,8 +14,8 @@ fn quick(interval_ms: u64) -> StratumConfig {
 }
 
 #[tokio::test]
-async fn a_silent_miner_is_lowered_and_told_right_before_its_next_job() {
-    let pool = Pool::with(quick(10)).await;
+async fn idle_miner_gets_lower_difficulty_just_before_next_job() {
+    let pool = Pool::with(config_with_interval(10)).await;
     let mut client = pool.miner(MINER, "x").await;
     assert_eq!(client.difficulty, 64);
     let mut previous = String::new();
@@ -33,10 +33,10 @@ async fn a_silent_miner_is_lowered_and_told_right_before_its_next_job() {
 }
 
 #[tokio::test]
-async fn difficulty_continues_after_a_reconnect() {
+async fn difficulty_persists_across_reconnect() {
     let cluster = GatedCluster::new();
-    let slow_to_judge = StratumConfig { starting_difficulty: 1, ..quick(60_000) };
-    let pool = Pool::over(slow_to_judge.clone(), cluster.clone(), 1).await;
+    let slow_vardiff = StratumConfig { starting_difficulty: 1, ..config_with_interval(60_000) };
+    let pool = Pool::over(slow_vardiff.clone(), cluster.clone(), 1).await;
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
     for nonce in 0..12 {
         assert!(is_accepted(&client.share(nonce).await));
@@ -52,16 +52,16 @@ async fn difficulty_continues_after_a_reconnect() {
     pool.server.shutdown().await;
 
     // Another process, as after a restart or on another node.
-    let next = Pool::over(slow_to_judge, cluster, 2).await;
+    let next = Pool::over(slow_vardiff, cluster, 2).await;
     let client = next.miner(&format!("{MINER}.rig1"), "x").await;
     assert_eq!(client.difficulty, stored);
-    let stranger = next.miner(&format!("{MINER}.rig2"), "x").await;
-    assert_eq!(stranger.difficulty, 1);
+    let new_worker = next.miner(&format!("{MINER}.rig2"), "x").await;
+    assert_eq!(new_worker.difficulty, 1);
 }
 
 #[tokio::test]
-async fn shares_are_paid_by_the_difficulty_their_job_was_sent_with() {
-    let pool = Pool::with(quick(10)).await;
+async fn share_is_credited_at_its_jobs_difficulty() {
+    let pool = Pool::with(config_with_interval(10)).await;
     let mut client = pool.miner(MINER, "x").await;
     let first = client.job.clone().unwrap();
     while client.difficulty == 64 {
@@ -71,12 +71,16 @@ async fn shares_are_paid_by_the_difficulty_their_job_was_sent_with() {
     assert!(is_accepted(&client.submit(&first.id, nonce).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().work, 64);
     let low = client.find_nonce(&first, 64, false, 0);
-    assert_eq!(refusal(&client.submit(&first.id, low).await).0, 23);
+    assert_eq!(rejection(&client.submit(&first.id, low).await).0, 23);
 }
 
 #[tokio::test]
-async fn a_requested_difficulty_stays_within_bounds() {
-    let bounds = StratumConfig { minimum_difficulty: 10, maximum_difficulty: 100, ..quick(60_000) };
+async fn requested_difficulty_is_clamped() {
+    let bounds = StratumConfig {
+        minimum_difficulty: 10,
+        maximum_difficulty: 100,
+        ..config_with_interval(60_000)
+    };
     let pool = Pool::with(bounds).await;
     assert_eq!(pool.miner(MINER, "d=1").await.difficulty, 10);
     assert_eq!(pool.miner(MINER, "d=50").await.difficulty, 50);
@@ -89,12 +93,12 @@ fn overloaded() -> StratumConfig {
         verification: Verification::CostOnly,
         verifier_threads: 1,
         minimum_difficulty: 64,
-        ..quick(100)
+        ..config_with_interval(100)
     }
 }
 
 #[tokio::test]
-async fn an_overloaded_node_raises_a_fixed_difficulty_and_pays_what_it_asks_for() {
+async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
     let pool = Pool::with(overloaded()).await;
     let mut client = pool.miner(MINER, "d=64").await;
     let (mut work, mut nonces) = (0, 0..);
@@ -107,15 +111,15 @@ async fn an_overloaded_node_raises_a_fixed_difficulty_and_pays_what_it_asks_for(
             }
             while !ids.is_empty() {
                 let line = client.line().await;
-                client.note(&line);
-                if let Some(place) = ids.iter().position(|id| line["id"] == *id) {
-                    ids.swap_remove(place);
+                client.handle_notification(&line);
+                if let Some(index) = ids.iter().position(|id| line["id"] == *id) {
+                    ids.swap_remove(index);
                     work += 64 * u128::from(is_accepted(&line));
                 }
             }
         }
     };
-    in_time(flood).await;
+    with_timeout(flood).await;
     assert!(pool.metric("verification_capacity", None) > 0.0);
     let job = client.next_job().await;
     work += u128::from(client.difficulty);
@@ -124,11 +128,11 @@ async fn an_overloaded_node_raises_a_fixed_difficulty_and_pays_what_it_asks_for(
 }
 
 #[tokio::test]
-async fn a_flood_of_invalid_shares_does_not_raise_an_honest_worker() {
+async fn invalid_share_flood_does_not_raise_honest_difficulty() {
     let mut config = overloaded();
     config.verification = Verification::Full;
     config.bans.bad_percent = 0;
-    config.stranger_requests_per_second = 100_000;
+    config.unproven_requests_per_second = 100_000;
     config.target_share_interval_ms = 2_000;
     let pool = Pool::with(config).await;
     let mut honest = pool.miner(MINER, "d=64").await;
@@ -141,7 +145,7 @@ async fn a_flood_of_invalid_shares_does_not_raise_an_honest_worker() {
         for nonce in nonces.by_ref().take(32) {
             last = flooder.send_share(&job.id, nonce).await;
         }
-        assert!(!is_accepted(&flooder.answer(last).await));
+        assert!(!is_accepted(&flooder.response(last).await));
     }
     let interval_s = pool.metric("share_interval_seconds", None);
     assert!((1.0..=2.0).contains(&interval_s), "{interval_s}");

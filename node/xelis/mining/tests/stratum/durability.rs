@@ -22,22 +22,22 @@ fn batch_ids(pool: &Pool) -> Vec<(u64, u64, u64)> {
 }
 
 #[tokio::test]
-async fn nothing_is_accepted_before_it_is_committed() {
+async fn share_is_not_accepted_before_commit() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    let share = pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
+    let share = pool.cluster.hold_proposal(client.send_share(&job.id, 1)).await;
     // Output is ordered, so receiving the pong first proves that the share has no response yet.
     client.send(r#"{"id":7,"method":"mining.ping"}"#).await;
     assert_eq!(client.line().await["method"], "mining.pong");
     assert!(pool.ledger_miner(MINER).is_none());
     pool.cluster.open();
-    assert!(is_accepted(&client.answer(share).await));
+    assert!(is_accepted(&client.response(share).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
-async fn a_batch_whose_answer_was_lost_is_credited_once() {
+async fn batch_with_lost_response_is_credited_once() {
     for fault in FAULTS {
         let pool = Pool::start().await;
         let mut client = pool.miner(MINER, "x").await;
@@ -54,7 +54,7 @@ async fn a_batch_whose_answer_was_lost_is_credited_once() {
 }
 
 #[tokio::test]
-async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost() {
+async fn ledger_rejection_is_not_accepted_after_lost_response() {
     for (fault, reason) in
         [(Fault::UnknownApplied, "solo"), (Fault::UnknownForgotten, "may not count")]
     {
@@ -62,14 +62,14 @@ async fn a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost
         let mut client = pool.miner(MINER, "scheme=solo").await;
         pool.cluster.change_settings(|settings| settings.solo_offered = false);
         pool.cluster.memory.fail_next(1, fault);
-        assert_refused(&client.share(1).await, 20, reason);
+        assert_rejected(&client.share(1).await, 20, reason);
         assert_eq!(batch_ids(&pool).len(), 2, "it was proposed again");
         assert_eq!(pool.totals().shares, 0);
     }
 }
 
 #[tokio::test]
-async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
+async fn without_quorum_shares_fail_and_jobs_continue() {
     hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 300).await;
     let mut client = pool.miner(MINER, "x").await;
@@ -79,29 +79,29 @@ async fn without_a_quorum_shares_get_an_error_and_jobs_go_on() {
     pool.new_template(template(101));
     let next = client.next_job().await;
     assert_eq!(next.work_hash, template(101).work_hash.0);
-    assert_refused(&client.answer(share).await, 20, "quorum");
+    assert_rejected(&client.response(share).await, 20, "quorum");
 
     // The outcome of the first attempt is unknown, so a resubmission is rejected.
-    assert_eq!(refusal(&client.submit(&job.id, 1).await).0, 20);
+    assert_eq!(rejection(&client.submit(&job.id, 1).await).0, 20);
     pool.cluster.open();
     assert!(is_accepted(&client.submit(&next.id, 2).await));
     assert_eq!(pool.metric("batches_total", Some("no_quorum")), 1.0);
 }
 
 #[tokio::test]
-async fn a_share_that_was_certainly_not_stored_may_be_sent_again() {
+async fn share_known_not_to_be_stored_can_be_resent() {
     hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
     let mut client = pool.miner(MINER, "x").await;
     pool.cluster.memory.fail_next(1_000, Fault::NotAccepted);
-    assert_eq!(refusal(&client.share(1).await).0, 20);
+    assert_eq!(rejection(&client.share(1).await).0, 20);
     pool.cluster.memory.heal();
     assert!(is_accepted(&client.share(1).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
-async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() {
+async fn accepted_shares_are_credited_once_under_random_faults() {
     hide_stalls();
     const SHARES: u64 = 40;
     for (seed, faults) in [(3_u64, 20), (77, 45), (2_024, 60)] {
@@ -126,10 +126,10 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
                 client.send_share(&job.id, nonce).await;
             }
             for _ in 0..SHARES {
-                let answer = client.line().await;
-                match is_accepted(&answer) {
+                let response = client.line().await;
+                match is_accepted(&response) {
                     true => accepted += 1,
-                    false => assert!([20, 22].contains(&refusal(&answer).0), "{answer}"),
+                    false => assert!([20, 22].contains(&rejection(&response).0), "{response}"),
                 }
             }
             println!("{accepted} accepted after round {round}");
@@ -145,7 +145,7 @@ async fn under_random_faults_accepted_shares_are_in_the_ledger_and_none_twice() 
 }
 
 #[tokio::test]
-async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
+async fn verification_time_does_not_count_towards_quorum_timeout() {
     hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 400).await;
     let mut clients = Vec::new();
@@ -161,14 +161,14 @@ async fn waiting_for_a_verifier_is_not_waiting_for_a_quorum() {
     }
     for client in &mut clients {
         for _ in 0..60 {
-            let answer = client.line().await;
-            assert!(is_accepted(&answer), "{answer}");
+            let response = client.line().await;
+            assert!(is_accepted(&response), "{response}");
         }
     }
 }
 
 #[tokio::test]
-async fn many_shares_become_few_batches() {
+async fn shares_are_batched() {
     let pool = Pool::configured(|config| config.batch_linger_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
@@ -180,9 +180,9 @@ async fn many_shares_become_few_batches() {
     until("all are hashed", || pool.histogram("hash_seconds") == 60).await;
     pool.cluster.open();
     for _ in 0..60 {
-        let answer = client.line().await;
-        assert!(is_accepted(&answer), "{answer}");
-        assert!(ids.remove(&answer["id"].as_u64().unwrap()));
+        let response = client.line().await;
+        assert!(is_accepted(&response), "{response}");
+        assert!(ids.remove(&response["id"].as_u64().unwrap()));
     }
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 60);
     assert!(batch_ids(&pool).len() < 60);

@@ -12,11 +12,11 @@ use serde_json::json;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::harness::clock::hide_stalls;
-use crate::harness::getwork::{GetworkClient, Said, assert_turned_away, serve};
+use crate::harness::getwork::{GetworkClient, ServerMessage, assert_upgrade_rejected, serve};
 use crate::harness::*;
 
 #[tokio::test]
-async fn the_first_job_is_what_the_daemon_would_send() {
+async fn first_job_matches_daemon_format() {
     let pool = Pool::start().await;
     let client = pool.getwork_miner(&format!("{MINER}+7"), "rig1").await;
     let job = client.job.unwrap();
@@ -41,7 +41,7 @@ async fn the_first_job_is_what_the_daemon_would_send() {
 /// Each thread writes its number into the extra nonce, starts at the job's nonce, advances the
 /// timestamp, and stops after a share until the next job.
 #[tokio::test]
-async fn the_official_miner_mines_with_all_its_threads() {
+async fn official_miner_mines_with_multiple_threads() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(&format!("{MINER}+3"), "rig1").await;
     let (threads, rounds) = (3, 4);
@@ -54,14 +54,14 @@ async fn the_official_miner_mines_with_all_its_threads() {
             let share = job.solve(thread, job.difficulty, true, job.work.nonce);
             client.send_work(&share).await;
         }
-        let mut answers = 0;
-        while answers < threads || client.job.is_none() {
-            match client.said().await {
-                Said::Accepted => {
-                    answers += 1;
+        let mut responses = 0;
+        while responses < threads || client.job.is_none() {
+            match client.received().await {
+                ServerMessage::Accepted => {
+                    responses += 1;
                     client.job = None;
                 }
-                Said::Job(_) => {}
+                ServerMessage::Job(_) => {}
                 other => panic!("{other:?}"),
             }
         }
@@ -86,14 +86,14 @@ async fn tnn_miner_mines() {
         work.nonce = (share << 24 | 5).swap_bytes();
         let message = json!({"block_template": hex::encode(work.to_bytes())});
         client.send(format!("{message}\n")).await;
-        assert_eq!(client.said().await, Said::Accepted);
+        assert_eq!(client.received().await, ServerMessage::Accepted);
         job = client.next_job().await;
     }
     assert_eq!(pool.ledger_worker(MINER, "tnn").unwrap().shares, 5);
 }
 
 #[tokio::test]
-async fn every_job_has_work_of_its_own() {
+async fn every_job_has_unique_extra_nonce() {
     let pool = Pool::start().await;
     let http = pool.serve_http().await;
     let path = format!("/getwork/{MINER}/w");
@@ -110,15 +110,15 @@ async fn every_job_has_work_of_its_own() {
 }
 
 #[tokio::test]
-async fn a_repeated_share_is_credited_once() {
+async fn duplicate_share_is_credited_once() {
     let pool = Pool::configured(|config| config.job_refresh_ms = 50).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let work = client.job.clone().unwrap().work;
     client.send_work(&work).await;
     client.send_work(&work).await;
-    let answers = [client.answer().await, client.answer().await];
-    assert!(answers.contains(&Ok(())), "{answers:?}");
-    assert!(answers.contains(&Err("duplicate share".into())), "{answers:?}");
+    let responses = [client.response().await, client.response().await];
+    assert!(responses.contains(&Ok(())), "{responses:?}");
+    assert!(responses.contains(&Err("duplicate share".into())), "{responses:?}");
     // Also when the same work hash went out anew, with another timestamp.
     while client.job.as_ref().unwrap().work.timestamp_ms == work.timestamp_ms {
         client.next_job().await;
@@ -128,7 +128,7 @@ async fn a_repeated_share_is_credited_once() {
 }
 
 #[tokio::test]
-async fn a_share_below_its_difficulty_is_refused_with_the_difficulty() {
+async fn low_difficulty_rejection_states_required_difficulty() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(&format!("{MINER}+4"), "w").await;
     let job = client.job.clone().unwrap();
@@ -142,21 +142,21 @@ async fn a_share_below_its_difficulty_is_refused_with_the_difficulty() {
 }
 
 #[tokio::test]
-async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
+async fn late_shares_are_stale_only_after_grace_period() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let old = client.job.clone().unwrap().work;
-    for (height, is_taken) in [(103, true), (104, false), (125, false)] {
+    for (height, should_accept) in [(103, true), (104, false), (125, false)] {
         pool.new_template(template(height));
         while client.job.as_ref().unwrap().height != height {
             client.next_job().await;
         }
         let share = MinerWork { nonce: height, ..old };
-        match (client.submit(&share).await, is_taken) {
+        match (client.submit(&share).await, should_accept) {
             (Ok(()), true) => {}
             (Err(reason), false) if height == 104 => assert!(reason.contains("4 blocks")),
             (Err(reason), false) => assert!(reason.contains("at least 25 blocks old"), "{reason}"),
-            (answer, _) => panic!("{height}: {answer:?}"),
+            (response, _) => panic!("{height}: {response:?}"),
         }
     }
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
@@ -164,7 +164,7 @@ async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
 
 /// Returns invalid variants of `work`, each with a substring of its rejection message. `other` is
 /// work from another connection.
-pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork); 7] {
+pub fn invalid_works(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork); 7] {
     let changed = |change: &dyn Fn(&mut MinerWork)| {
         let mut work = work;
         change(&mut work);
@@ -186,29 +186,29 @@ pub fn spoiled(work: MinerWork, other: MinerWork) -> [(&'static str, MinerWork);
 }
 
 #[tokio::test]
-async fn work_that_is_not_a_sent_jobs_is_refused_with_the_reason() {
+async fn work_not_matching_a_sent_job_is_rejected_with_reason() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let other = pool.getwork_miner(MINER, "w").await.job.unwrap().work;
     let work = client.job.clone().unwrap().work;
-    for (word, work) in spoiled(work, other) {
+    for (expected, work) in invalid_works(work, other) {
         let reason = client.submit(&work).await.unwrap_err();
-        assert!(reason.contains(word), "{reason}");
+        assert!(reason.contains(expected), "{reason}");
     }
-    for (text, word) in [("zz", "224"), (&"zz".repeat(112), "hexadecimal")] {
+    for (text, expected) in [("zz", "224"), (&"zz".repeat(112), "hexadecimal")] {
         client.send(json!({"miner_work": text}).to_string()).await;
-        let reason = client.answer().await.unwrap_err();
-        assert!(reason.contains(word), "{reason}");
+        let reason = client.response().await.unwrap_err();
+        assert!(reason.contains(expected), "{reason}");
     }
     assert!(pool.ledger_miner(MINER).is_none());
-    let mut free = work;
-    free.timestamp_ms += 1_000;
-    free.extra_nonce[28..].fill(0xff);
-    assert_eq!(client.submit(&free).await, Ok(()));
+    let mut modified = work;
+    modified.timestamp_ms += 1_000;
+    modified.extra_nonce[28..].fill(0xff);
+    assert_eq!(client.submit(&modified).await, Ok(()));
 }
 
 #[tokio::test]
-async fn a_clock_behind_the_daemons_is_right_as_long_as_it_is_ahead_of_the_parents() {
+async fn timestamp_behind_daemon_is_valid_unless_before_parents() {
     hide_stalls();
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
     let template = template(100);
@@ -225,24 +225,24 @@ async fn a_clock_behind_the_daemons_is_right_as_long_as_it_is_ahead_of_the_paren
 }
 
 #[tokio::test]
-async fn who_may_not_come_in_is_told_by_http() {
+async fn rejected_login_gets_http_error() {
     let pool = Pool::configured(|config| config.connections_per_ip_max = 1).await;
     let http = pool.serve_http().await;
     let (long, longest) = ("w".repeat(33), "w".repeat(32));
     let wrong_network = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
-    for (path, status, word) in [
+    for (path, status, expected) in [
         (format!("/getwork/{MINER}x/w"), 400, "invalid address"),
         (format!("/getwork/{wrong_network}/w"), 400, "xet"),
         (format!("/getwork/{MINER}/{long}"), 400, "32 characters"),
         (format!("/getwork/{MINER}"), 404, ""),
         (format!("/getwork/{MINER}/"), 404, ""),
     ] {
-        assert_turned_away(http, &path, status, word).await;
+        assert_upgrade_rejected(http, &path, status, expected).await;
     }
     let path = format!("/getwork/{MINER}/{longest}");
     let mut first = GetworkClient::connect(http, &path).await.unwrap();
     first.next_job().await;
-    assert_turned_away(http, &path, 503, "too many").await;
+    assert_upgrade_rejected(http, &path, 503, "too many").await;
     // Stratum and getwork share the limit.
     pool.connect().await.assert_closed_with("too many").await;
     drop(first);
@@ -251,7 +251,7 @@ async fn who_may_not_come_in_is_told_by_http() {
 }
 
 #[tokio::test]
-async fn who_comes_over_tls_of_the_api_is_shown_so() {
+async fn session_over_api_tls_is_marked_encrypted() {
     let pool = Pool::start().await;
     let routes = pool.getwork_routes();
     let over_tls = routes.clone().layer(Extension(Scheme::HTTPS));
@@ -267,18 +267,18 @@ async fn who_comes_over_tls_of_the_api_is_shown_so() {
 }
 
 #[tokio::test]
-async fn a_pool_that_is_not_there_yet_says_so() {
+async fn pool_that_is_not_ready_returns_503() {
     let http = serve(getwork_router(|| None)).await;
     let path = format!("/getwork/{MINER}/w");
-    assert_turned_away(http, &path, 503, "use another").await;
+    assert_upgrade_rejected(http, &path, 503, "use another").await;
 
-    let pool = Pool::without_template(config(), GatedCluster::unset(), 1).await;
+    let pool = Pool::without_template(config(), GatedCluster::without_settings(), 1).await;
     let http = pool.serve_http().await;
-    assert_turned_away(http, &path, 503, "not set up").await;
+    assert_upgrade_rejected(http, &path, 503, "not set up").await;
 }
 
 #[tokio::test]
-async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
+async fn block_is_submitted_with_miners_changes() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     pool.new_template(template_of(101, 2));
@@ -297,7 +297,7 @@ async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
 }
 
 #[tokio::test]
-async fn messages_that_are_no_submissions_get_no_answer_and_end_the_connection_after_some() {
+async fn non_submissions_get_no_response_and_eventually_close_connection() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let share = client.job.clone().unwrap().work;
@@ -306,67 +306,67 @@ async fn messages_that_are_no_submissions_get_no_answer_and_end_the_connection_a
     }
     client.socket.send(Message::Binary(vec![0; 112].into())).await.unwrap();
     client.send_work(&share).await;
-    assert_eq!(client.said().await, Said::Accepted, "the first answer");
+    assert_eq!(client.received().await, ServerMessage::Accepted, "the first answer");
     client.send("once too often").await;
-    assert_eq!(client.last_words().await, "malformed");
+    assert_eq!(client.close_reason().await, "malformed");
     pool.until_disconnects("malformed", 1.0).await;
 }
 
 #[tokio::test]
-async fn a_message_that_is_too_long_ends_the_connection() {
+async fn oversized_message_closes_connection() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     client.send("x".repeat(4 * 1024)).await;
     client.send("x".repeat(4 * 1024 + 1)).await;
-    client.last_words().await;
+    client.close_reason().await;
     pool.until_disconnects("oversized", 1.0).await;
 }
 
 #[tokio::test]
-async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
+async fn unresponsive_miner_is_pinged_and_closed() {
     hide_stalls();
     let pool =
         Pool::with(StratumConfig { idle_timeout_ms: 400, ping_interval_ms: 100, ..config() }).await;
     // A miner that responds to pings stays connected. The library responds while the socket is
     // read.
     let mut alive = pool.getwork_miner(MINER, "alive").await;
-    let silent = pool.getwork_miner(MINER, "silent").await;
+    let unresponsive = pool.getwork_miner(MINER, "silent").await;
     tokio::select! {
-        _ = alive.last_words() => panic!("it answered"),
+        _ = alive.close_reason() => panic!("it answered"),
         () = pool.until_disconnects("idle", 1.0) => {}
     }
-    drop(silent);
+    drop(unresponsive);
     assert!(alive.pings > 0);
     assert_eq!(pool.server.sessions()[0].worker, "alive");
 }
 
 #[tokio::test]
-async fn a_share_under_way_is_answered_before_the_shutdown() {
+async fn share_in_flight_gets_response_before_shutdown() {
     let pool = Pool::start().await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let share = client.job.clone().unwrap().work;
-    pool.cluster.hold_up(client.send_work(&share)).await;
+    pool.cluster.hold_proposal(client.send_work(&share)).await;
     let (cluster, shutdown) = (pool.cluster.clone(), tokio::spawn(pool.server.shutdown()));
     cluster.open();
-    assert_eq!(client.said().await, Said::Accepted);
-    let words = client.last_words().await;
-    assert!(words.contains("this node is shutting down"), "{words}");
-    in_time(shutdown).await.unwrap();
+    assert_eq!(client.received().await, ServerMessage::Accepted);
+    let message = client.close_reason().await;
+    assert!(message.contains("this node is shutting down"), "{message}");
+    with_timeout(shutdown).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_shutdown_waits_until_the_connection_has_ended() {
+async fn shutdown_waits_for_connection_to_close() {
     let pool = Pool::start().await;
     // The client never reads, so it never sends a close frame.
     let _client = pool.getwork_miner(MINER, "w").await;
     let registry = pool.registry.clone();
-    in_time(pool.server.shutdown()).await;
+    with_timeout(pool.server.shutdown()).await;
     let open = metrics(&registry, "connections");
     assert_eq!(open[0].get_gauge().get_value(), 0.0);
 }
 
 #[tokio::test]
-async fn difficulty_follows_the_miner_and_is_told_with_each_job() {
+async fn difficulty_adjusts_and_is_sent_with_each_job() {
     let pool = Pool::configured(|config| config.target_share_interval_ms = 60_000).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let mut difficulty = 1;
@@ -383,10 +383,10 @@ async fn difficulty_follows_the_miner_and_is_told_with_each_job() {
 }
 
 #[tokio::test]
-async fn a_slow_reader_is_dropped_and_others_notice_nothing() {
+async fn slow_reader_is_dropped_without_affecting_others() {
     let mut config = StratumConfig {
         write_timeout_ms: 300,
-        stranger_requests_per_second: 1_000_000,
+        unproven_requests_per_second: 1_000_000,
         ..config()
     };
     // Otherwise the miner would be banned before the buffers fill.

@@ -6,9 +6,9 @@ use raftpool_xelis_mining::GETWORK;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use super::arrivals::proxy_header;
+use super::listeners::proxy_header;
 use crate::harness::clock::hide_stalls;
-use crate::harness::getwork::{GetworkClient, Said, assert_turned_away};
+use crate::harness::getwork::{GetworkClient, ServerMessage, assert_upgrade_rejected};
 use crate::harness::tls::*;
 use crate::harness::*;
 
@@ -16,22 +16,22 @@ fn port(encryption: Encryption) -> StratumConfig {
     StratumConfig { listeners: vec![listener(GETWORK, encryption)], ..config() }
 }
 
-async fn mines(client: &mut GetworkClient) {
+async fn assert_mines(client: &mut GetworkClient) {
     let job = client.job.clone().unwrap();
     let share = job.solve(1, job.difficulty, true, 0);
     assert_eq!(client.submit(&share).await, Ok(()));
 }
 
 /// Sends `request` over plain TCP and returns all output until the connection closes.
-async fn answer_to(pool: &Pool, request: &[u8]) -> String {
+async fn raw_request(pool: &Pool, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(pool.address()).await.unwrap();
     stream.write_all(request).await.unwrap();
-    said(&mut stream).await
+    read_until_closed(&mut stream).await
 }
 
 #[tokio::test]
-async fn the_official_miner_mines_over_tls_on_the_listeners_terms() {
-    let files = Files::new();
+async fn official_miner_mines_over_tls_with_listener_settings() {
+    let files = CertificateFiles::new();
     let mut config = port(Encryption::Tls);
     config.certificate = Some(files.open());
     config.listeners[0].starting_difficulty = Some(7);
@@ -42,20 +42,20 @@ async fn the_official_miner_mines_over_tls_on_the_listeners_terms() {
     let stream = handshake(stream, &files.trusted).await.unwrap();
     let mut client = GetworkClient::over(stream, &path).await.unwrap();
     assert_eq!(client.next_job().await.difficulty, 7);
-    mines(&mut client).await;
+    assert_mines(&mut client).await;
     let miner = pool.ledger_miner(MINER).unwrap();
     assert_eq!((miner.shares, miner.window_score), (1, 0), "solo");
     assert_eq!(pool.ledger_worker(MINER, "rig1").unwrap().shares, 1);
     assert_eq!(pool.metric("arrivals_total", Some("tls")), 1.0);
 
-    let words = answer_to(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
-    assert!(words.is_empty() || words.contains("this port requires TLS"), "{words}");
+    let message = raw_request(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
+    assert!(message.is_empty() || message.contains("this port requires TLS"), "{message}");
     assert_eq!(pool.disconnects("plain_on_tls"), 1.0);
 }
 
 #[tokio::test]
 async fn one_port_serves_plain_and_tls() {
-    let files = Files::new();
+    let files = CertificateFiles::new();
     let mut config = port(Encryption::Both);
     config.certificate = Some(files.open());
     let pool = Pool::with(config).await;
@@ -66,7 +66,7 @@ async fn one_port_serves_plain_and_tls() {
     let mut plain = GetworkClient::connect(pool.address(), &path).await.unwrap();
     for client in [&mut encrypted, &mut plain] {
         client.next_job().await;
-        mines(client).await;
+        assert_mines(client).await;
     }
     assert_eq!(pool.server.connections(), 2);
     drop((encrypted, plain));
@@ -76,31 +76,31 @@ async fn one_port_serves_plain_and_tls() {
 }
 
 #[tokio::test]
-async fn a_listed_proxy_says_whom_it_brings() {
+async fn listed_proxy_supplies_client_address() {
     let mut config = port(Encryption::Plain);
     config.listeners[0].proxied_from = vec!["127.0.0.0/8".parse().unwrap()];
     config.connections_per_ip_max = 1;
     let pool = Pool::with(config).await;
     let path = format!("/getwork/{MINER}/w");
-    let bring = async |source| {
+    let connect_from = async |source| {
         let mut stream = TcpStream::connect(pool.address()).await.unwrap();
         stream.write_all(&proxy_header(source)).await.unwrap();
         GetworkClient::over(stream, &path).await
     };
-    let mut first = bring([203, 0, 113, 7]).await.unwrap();
+    let mut first = connect_from([203, 0, 113, 7]).await.unwrap();
     first.next_job().await;
-    mines(&mut first).await;
+    assert_mines(&mut first).await;
     let remote = pool.server.sessions()[0].remote;
     assert_eq!(remote, "203.0.113.7:4444".parse().unwrap());
-    bring([203, 0, 113, 8]).await.unwrap().next_job().await;
-    let refused = bring([203, 0, 113, 7]).await.err().unwrap();
-    assert!(refused.0 == 503 && refused.1.contains("too many connections"), "{refused:?}");
-    let unannounced = answer_to(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
+    connect_from([203, 0, 113, 8]).await.unwrap().next_job().await;
+    let error = connect_from([203, 0, 113, 7]).await.err().unwrap();
+    assert!(error.0 == 503 && error.1.contains("too many connections"), "{error:?}");
+    let unannounced = raw_request(&pool, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
     assert!(unannounced.contains("PROXY protocol"), "{unannounced}");
 }
 
 #[tokio::test]
-async fn scheme_and_difficulty_are_said_in_the_address_of_the_websocket() {
+async fn url_selects_scheme_and_difficulty() {
     let pool = Pool::with(port(Encryption::Plain)).await;
     pool.new_template(template_of(101, 1_000));
     let http = pool.serve_http().await;
@@ -122,17 +122,17 @@ async fn scheme_and_difficulty_are_said_in_the_address_of_the_websocket() {
     let path = format!("/getwork/{MINER}/rig1?scheme=solo");
     let mut solo = GetworkClient::connect(http, &path).await.unwrap();
     solo.next_job().await;
-    mines(&mut solo).await;
+    assert_mines(&mut solo).await;
     let miner = pool.ledger_miner(MINER).unwrap();
     assert_eq!((miner.shares, miner.window_score), (1, 0), "solo");
     let path = format!("/getwork/{MINER}/rig1?scheme=prop");
     for server in [pool.address(), http] {
-        assert_turned_away(server, &path, 400, "unknown scheme").await;
+        assert_upgrade_rejected(server, &path, 400, "unknown scheme").await;
     }
 }
 
 #[tokio::test]
-async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
+async fn failed_upgrade_gets_http_error_and_is_closed() {
     hide_stalls();
     let pool = Pool::with(StratumConfig {
         hello_timeout_ms: 300,
@@ -154,15 +154,15 @@ async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
         // Only the first request on a connection gets a response.
         (get("/", "").repeat(2), "404"),
     ] {
-        let answer = answer_to(&pool, request.as_bytes()).await;
+        let response = raw_request(&pool, request.as_bytes()).await;
         let expected = format!("HTTP/1.1 {status}");
-        assert!(answer.starts_with(&expected), "{request:.60}: {answer}");
-        assert_eq!(answer.matches("HTTP/1.1").count(), 1, "{answer}");
+        assert!(response.starts_with(&expected), "{request:.60}: {response}");
+        assert_eq!(response.matches("HTTP/1.1").count(), 1, "{response}");
         until("its place is free", || pool.server.connections() == 0).await;
     }
     assert_eq!(pool.disconnects("no_websocket"), 7.0);
     for slow in ["", "GET /getwork/"] {
-        assert_eq!(answer_to(&pool, slow.as_bytes()).await, "");
+        assert_eq!(raw_request(&pool, slow.as_bytes()).await, "");
         until("its place is free", || pool.server.connections() == 0).await;
     }
     assert_eq!(pool.disconnects("hello"), 2.0);
@@ -170,23 +170,23 @@ async fn who_does_not_get_a_websocket_is_told_by_http_and_let_go() {
     let path = format!("/getwork/{MINER}/w");
     let mut client = GetworkClient::connect(pool.address(), &path).await.unwrap();
     client.next_job().await;
-    mines(&mut client).await;
-    assert_turned_away(pool.address(), &path, 503, "too many").await;
+    assert_mines(&mut client).await;
+    assert_upgrade_rejected(pool.address(), &path, 503, "too many").await;
 }
 
 #[tokio::test]
-async fn a_shutdown_lets_miners_go_gently_and_waits_for_nobody_without_a_request() {
+async fn shutdown_closes_miners_gracefully_and_drops_idle_connections() {
     let pool = Pool::with(port(Encryption::Plain)).await;
     let path = format!("/getwork/{MINER}/w");
-    let mut silent = TcpStream::connect(pool.address()).await.unwrap();
+    let mut idle = TcpStream::connect(pool.address()).await.unwrap();
     let mut client = GetworkClient::connect(pool.address(), &path).await.unwrap();
     client.next_job().await;
     let shutdown = tokio::spawn(pool.server.shutdown());
-    let Said::Closed(words) = client.said().await else {
+    let ServerMessage::Closed(message) = client.received().await else {
         panic!("not closed");
     };
-    assert!(words.contains("this node is shutting down"), "{words}");
+    assert!(message.contains("this node is shutting down"), "{message}");
     drop(client);
-    said(&mut silent).await;
-    in_time(shutdown).await.unwrap();
+    read_until_closed(&mut idle).await;
+    with_timeout(shutdown).await.unwrap();
 }

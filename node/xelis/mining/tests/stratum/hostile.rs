@@ -16,19 +16,19 @@ async fn assert_alive(pool: &Pool) {
 }
 
 #[tokio::test]
-async fn an_oversized_line_is_refused_and_the_connection_closed() {
+async fn oversized_line_closes_connection() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     let line = vec![b'a'; 64 * 1024];
     let _ = client.writer.write_all(&line).await;
-    let last = client.last_words().await;
+    let last = client.last_line().await;
     assert!(last.is_none_or(|last| last.contains("too long")), "closed with data unread");
     pool.until_disconnects("oversized", 1.0).await;
     assert_alive(&pool).await;
 }
 
 #[tokio::test]
-async fn a_line_at_the_limit_is_read() {
+async fn line_at_size_limit_is_accepted() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     let head = r#"{"id":1,"method":"mining.ping","params":[""#;
@@ -38,7 +38,7 @@ async fn a_line_at_the_limit_is_read() {
 }
 
 #[tokio::test]
-async fn binary_data_is_refused_with_a_hint() {
+async fn binary_data_is_rejected_with_tls_hint() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     client.send_bytes(b"\x16\x03\x01\x02\x00\x01\xfc\xff\xfe\n").await;
@@ -48,13 +48,13 @@ async fn binary_data_is_refused_with_a_hint() {
 }
 
 #[tokio::test]
-async fn lines_that_are_no_requests_end_the_connection_after_some() {
+async fn repeated_malformed_lines_close_connection() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     let deep = format!(r#"{{"id":1,"method":"m","params":{}"#, "[".repeat(15_000));
     for line in ["hello", "{}x", "[1,2,3]", "GET / HTTP/1.1", &deep, "\0", "42", "\"text\""] {
         client.send(line).await;
-        assert_eq!(refusal(&client.line().await).0, 20, "{line:.40}");
+        assert_eq!(rejection(&client.line().await).0, 20, "{line:.40}");
     }
     assert_eq!(client.raw_line().await, None);
     pool.until_disconnects("malformed", 1.0).await;
@@ -62,7 +62,7 @@ async fn lines_that_are_no_requests_end_the_connection_after_some() {
 }
 
 #[tokio::test]
-async fn random_bytes_never_do_more_than_close_the_connection() {
+async fn random_bytes_at_most_close_connection() {
     // Otherwise this much garbage would get the IP address banned.
     let pool = Pool::configured(|config| config.bans.garbage_per_ip = 0).await;
     let seed = 0x5eed_u64;
@@ -87,7 +87,7 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
         let mut client = pool.connect().await;
         let _ = client.writer.write_all(&bytes).await;
         let _ = client.writer.shutdown().await;
-        client.last_words().await;
+        client.last_line().await;
         assert_eq!(pool.metric("shares_total", Some("accepted")), 0.0, "round {round}");
     }
     until("all are gone", || pool.server.connections() == 0).await;
@@ -95,22 +95,22 @@ async fn random_bytes_never_do_more_than_close_the_connection() {
 }
 
 #[tokio::test]
-async fn who_says_nothing_is_closed_with_a_reason() {
+async fn incomplete_login_times_out_with_reason() {
     hide_stalls();
     let pool = Pool::configured(|config| config.hello_timeout_ms = 1_000).await;
-    let mut silent = pool.connect().await;
+    let mut idle = pool.connect().await;
     let mut half = pool.connect().await;
     half.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#).await;
     let mut slow = pool.connect().await;
     slow.send_bytes(b"{\"id\":1,\"meth").await;
-    for client in [&mut silent, &mut half, &mut slow] {
+    for client in [&mut idle, &mut half, &mut slow] {
         client.assert_closed_with("timed out").await;
     }
     pool.until_disconnects("hello", 3.0).await;
 }
 
 #[tokio::test]
-async fn a_miner_that_went_silent_is_closed() {
+async fn idle_miner_is_closed() {
     hide_stalls();
     let pool = Pool::configured(|config| config.idle_timeout_ms = 1_000).await;
     let mut client = pool.miner(MINER, "x").await;
@@ -120,7 +120,7 @@ async fn a_miner_that_went_silent_is_closed() {
 }
 
 #[tokio::test]
-async fn miners_of_a_node_that_stops_are_told_so() {
+async fn miners_are_notified_of_shutdown() {
     let pool = Pool::start().await;
     let mut miner = pool.miner(MINER, "x").await;
     let mut new = pool.connect().await;
@@ -132,10 +132,10 @@ async fn miners_of_a_node_that_stops_are_told_so() {
 }
 
 #[tokio::test]
-async fn a_slow_reader_does_not_block_others() {
+async fn slow_reader_does_not_block_others() {
     let pool = Pool::with(StratumConfig {
         write_timeout_ms: 300,
-        stranger_requests_per_second: 1_000_000,
+        unproven_requests_per_second: 1_000_000,
         ..config()
     })
     .await;
@@ -157,10 +157,10 @@ async fn a_slow_reader_does_not_block_others() {
 }
 
 #[tokio::test]
-async fn a_flood_does_not_keep_others_from_their_answers() {
+async fn share_flood_does_not_starve_other_miners() {
     let pool = Pool::configured(|config| {
         config.shares_in_flight_per_connection = 500;
-        config.stranger_requests_per_second = 1_000_000;
+        config.unproven_requests_per_second = 1_000_000;
         // A ban could close the connection before the whole flood is read.
         config.bans.bad_percent = 0;
     })
@@ -176,30 +176,31 @@ async fn a_flood_does_not_keep_others_from_their_answers() {
 }
 
 #[tokio::test]
-async fn a_stranger_is_read_slowly_and_a_miner_that_works_is_not() {
-    let pool = Pool::configured(|config| config.stranger_requests_per_second = 2).await;
+async fn only_miners_without_accepted_shares_are_throttled() {
+    let pool = Pool::configured(|config| config.unproven_requests_per_second = 2).await;
     let mut worker = pool.miner(MINER, "x").await;
     let job = worker.job.clone().unwrap();
-    let mut stranger = pool.miner(OTHER_MINER, "x").await;
+    let mut new_worker = pool.miner(OTHER_MINER, "x").await;
     let pings = |count| "{\"id\":1,\"method\":\"mining.ping\"}\n".repeat(count);
     // The login used two requests of a burst of ten, so the rest would take a minute.
-    stranger.send_bytes(pings(130).as_bytes()).await;
+    new_worker.send_bytes(pings(130).as_bytes()).await;
     assert!(is_accepted(&worker.submit(&job.id, 1).await));
     worker.send_bytes(pings(130).as_bytes()).await;
     for nonce in 2..40 {
         assert!(is_accepted(&worker.submit(&job.id, nonce).await));
     }
-    let mut answered = 0;
-    while answered < 8 {
-        answered += u32::from(stranger.line().await["method"] == "mining.pong");
+    let mut pongs = 0;
+    while pongs < 8 {
+        pongs += u32::from(new_worker.line().await["method"] == "mining.pong");
     }
-    let late = stranger.send_share(&job.id, 1).await;
-    let answer = tokio::time::timeout(Duration::from_millis(300), stranger.answer(late)).await;
-    assert!(answer.is_err(), "it waits behind the stranger's own requests");
+    let late = new_worker.send_share(&job.id, 1).await;
+    let response =
+        tokio::time::timeout(Duration::from_millis(300), new_worker.response(late)).await;
+    assert!(response.is_err(), "it waits behind the stranger's own requests");
 }
 
 #[tokio::test]
-async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
+async fn shares_over_in_flight_limit_are_rejected_unverified() {
     let pool = Pool::configured(|config| config.shares_in_flight_per_connection = 3).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
@@ -208,16 +209,16 @@ async fn too_many_shares_of_one_connection_at_once_are_refused_unseen() {
     for nonce in 0..4 {
         ids.push(client.send_share(&job.id, nonce).await);
     }
-    assert_refused(&client.answer(ids[3]).await, 20, "too many");
+    assert_rejected(&client.response(ids[3]).await, 20, "too many");
     pool.cluster.open();
     for id in &ids[..3] {
-        assert!(is_accepted(&client.answer(*id).await));
+        assert!(is_accepted(&client.response(*id).await));
     }
     assert!(is_accepted(&client.submit(&job.id, 3).await), "unseen, so it may come again");
 }
 
 #[tokio::test]
-async fn connections_are_limited_per_address_and_the_refused_are_told() {
+async fn connections_over_per_ip_limit_are_rejected_with_reason() {
     let pool = Pool::configured(|config| config.connections_per_ip_max = 2).await;
     let first = pool.miner(MINER, "x").await;
     let _second = pool.miner(MINER, "x").await;
@@ -229,7 +230,7 @@ async fn connections_are_limited_per_address_and_the_refused_are_told() {
 }
 
 #[tokio::test]
-async fn who_only_talks_and_never_authorizes_is_closed() {
+async fn too_many_requests_before_authorization_close_connection() {
     let pool = Pool::configured(|config| config.requests_before_authorization_max = 5).await;
     let mut talker = pool.connect().await;
     for _ in 0..6 {
@@ -241,12 +242,12 @@ async fn who_only_talks_and_never_authorizes_is_closed() {
     for id in 10..30 {
         let request = format!(r#"{{"id":{id},"method":"mining.hashrate","params":[1]}}"#);
         miner.send(&request).await;
-        assert_eq!(miner.answer(id).await["result"], true);
+        assert_eq!(miner.response(id).await["result"], true);
     }
 }
 
 #[tokio::test]
-async fn who_only_talks_over_many_connections_is_closed_too() {
+async fn unauthorized_requests_are_limited_across_connections() {
     let pool = Pool::with(StratumConfig {
         connections_per_ip_max: 3,
         connects_per_minute_per_ip_max: 1,
@@ -272,7 +273,7 @@ async fn who_only_talks_over_many_connections_is_closed_too() {
 }
 
 #[tokio::test]
-async fn a_reconnecting_storm_is_slowed_down_and_told() {
+async fn reconnect_storm_is_rate_limited_with_reason() {
     let pool = Pool::with(StratumConfig {
         connections_per_ip_max: 4,
         connects_per_minute_per_ip_max: 1,
@@ -284,14 +285,14 @@ async fn a_reconnecting_storm_is_slowed_down_and_told() {
         drop(pool.connect().await);
     }
     until("they are gone", || pool.server.connections() == 1).await;
-    let words = pool.connect().await.last_words().await.unwrap();
-    assert!(words.contains("try again in a minute"), "{words}");
-    assert_eq!(pool.not_taken("too_fast"), 1.0);
+    let message = pool.connect().await.last_line().await.unwrap();
+    assert!(message.contains("try again in a minute"), "{message}");
+    assert_eq!(pool.rejected_connections("too_fast"), 1.0);
     assert!(is_accepted(&honest.share(1).await));
 }
 
 #[tokio::test]
-async fn connections_that_open_and_close_leave_nothing_behind() {
+async fn closed_connections_leak_no_state() {
     let pool = Pool::start().await;
     for _ in 0..200 {
         drop(TcpStream::connect(pool.address()).await.unwrap());
@@ -303,11 +304,11 @@ async fn connections_that_open_and_close_leave_nothing_behind() {
 }
 
 #[tokio::test]
-async fn a_share_of_a_miner_that_left_is_still_credited() {
+async fn share_is_credited_after_miner_disconnects() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
+    pool.cluster.hold_proposal(client.send_share(&job.id, 1)).await;
     drop(client);
     until("it is gone", || pool.server.connections() == 0).await;
     pool.cluster.open();

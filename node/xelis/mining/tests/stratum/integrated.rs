@@ -14,12 +14,12 @@ fn integrated(plain: &str) -> String {
 }
 
 #[tokio::test]
-async fn it_has_a_balance_of_its_own_once_the_upgrade_is_finalized() {
+async fn integrated_address_has_own_balance_after_upgrade_is_finalized() {
     let cluster = GatedCluster::new();
     let pool = Pool::over(config(), cluster.clone(), 1).await;
     let address = integrated(MINER);
     let early = pool.connect().await.authorize(&address, "x").await;
-    assert_refused(&early, 24, "finished its upgrade");
+    assert_rejected(&early, 24, "finished its upgrade");
 
     cluster.command(0, finalize_version(1));
     let mut client = pool.miner(&format!("{address}.rig1"), "x").await;
@@ -31,11 +31,11 @@ async fn it_has_a_balance_of_its_own_once_the_upgrade_is_finalized() {
     assert!(pool.ledger_miner(MINER).is_none());
 
     let own = pool.connect().await.authorize(&integrated(POOL), "x").await;
-    assert_refused(&own, 24, "its own wallet");
+    assert_rejected(&own, 24, "its own wallet");
 }
 
 #[tokio::test]
-async fn a_login_with_a_128_bit_number_is_rejected_with_the_reason() {
+async fn address_with_128_bit_number_is_rejected_with_reason() {
     let cluster = GatedCluster::new();
     let pool = Pool::over(config(), cluster.clone(), 1).await;
     cluster.command(0, finalize_version(1));
@@ -45,6 +45,6 @@ async fn a_login_with_a_128_bit_number_is_rejected_with_the_reason() {
         let data = [tags, &1_u128.to_be_bytes()].concat();
         let address = Address::with_data(key, data, Network::Devnet).unwrap();
         let response = pool.connect().await.authorize(address.as_str(), "x").await;
-        assert_refused(&response, 24, "128-bit number");
+        assert_rejected(&response, 24, "128-bit number");
     }
 }

@@ -19,7 +19,7 @@ async fn mine(pool: &Pool, user: &str, password: &str, shares: u64) {
 }
 
 /// Starts a pool in which user 1 has the code `abcd2345`.
-async fn offering() -> Pool {
+async fn pool_with_referrer() -> Pool {
     let pool = Pool::start().await;
     mine(&pool, OTHER_MINER, "x", 1).await;
     let done = |body| assert_eq!(pool.cluster.command(1, body), Outcome::Done);
@@ -34,8 +34,8 @@ async fn offering() -> Pool {
 }
 
 #[tokio::test]
-async fn only_the_first_share_carries_the_code_and_binds_the_address() {
-    let pool = offering().await;
+async fn only_first_share_carries_code_and_binds_address() {
+    let pool = pool_with_referrer().await;
     mine(&pool, MINER, "ref=ABCD2345", 2).await;
     let referral = pool.read(|view| view.referral(MINER));
     assert_eq!(referral.map(|referral| referral.user_id), Some(1));
@@ -50,8 +50,8 @@ async fn only_the_first_share_carries_the_code_and_binds_the_address() {
 
 /// Guarantee P1.
 #[tokio::test]
-async fn an_invalid_code_costs_neither_the_login_nor_a_share() {
-    let pool = offering().await;
+async fn invalid_code_does_not_reject_login_or_share() {
+    let pool = pool_with_referrer().await;
     mine(&pool, MINER, "ref=invented", 1).await;
     mine(&pool, MINER, "ref=abcd2345", 1).await;
     assert_eq!(pool.read(|view| view.referral(MINER)), None);

@@ -7,13 +7,13 @@ use serde_json::json;
 use crate::harness::*;
 
 #[tokio::test]
-async fn first_lines_come_in_the_order_every_miner_needs() {
+async fn login_messages_have_expected_order_and_format() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     client.send(r#"{"id":0,"method":"mining.subscribe","params":["a",["xel/v3"]]}"#).await;
     let subscribed = client.raw_line().await.unwrap();
-    let answer: serde_json::Value = serde_json::from_str(&subscribed).unwrap();
-    let [session, extra_nonce] = [0, 1].map(|i| answer["result"][i].as_str().unwrap().to_owned());
+    let response: serde_json::Value = serde_json::from_str(&subscribed).unwrap();
+    let [session, extra_nonce] = [0, 1].map(|i| response["result"][i].as_str().unwrap().to_owned());
     let key = hex::encode(template(100).header.miner_key);
     assert!(!session.is_empty());
     assert_eq!(extra_nonce.len(), 64);
@@ -57,7 +57,7 @@ async fn extra_nonces_differ_between_connections_and_starts() {
 }
 
 #[tokio::test]
-async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
+async fn all_user_name_formats_are_parsed_into_sessions() {
     let pool = Pool::start().await;
     let _plain = pool.miner(MINER, "x").await;
     let _worker = pool.miner(&format!("{MINER}.rig1"), "").await;
@@ -74,9 +74,9 @@ async fn users_are_read_in_every_spelling_and_seen_in_the_sessions() {
 }
 
 #[tokio::test]
-async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
+async fn invalid_addresses_get_specific_errors() {
     let pool = Pool::start().await;
-    for (address, word) in [
+    for (address, expected) in [
         ("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet"),
         ("xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "checksum"),
         ("XET:SFVCZZKH9MA8PM6Y0R0KRXVRMYCVNFTEVXEPSHC2X747WJZHD48SQ66YH5R", ""),
@@ -96,9 +96,9 @@ async fn bad_addresses_get_an_error_that_says_what_is_wrong() {
                 r#"{{"id":2,"method":"mining.authorize","params":["{address}","w","x"]}}"#
             ))
             .await;
-        let (code, message) = refusal(&client.line().await);
+        let (code, message) = rejection(&client.line().await);
         assert_eq!(code, 24, "{address}: {message}");
-        assert!(message.contains(word) && message.len() > 15, "{address}: {message}");
+        assert!(message.contains(expected) && message.len() > 15, "{address}: {message}");
     }
     assert!(pool.server.sessions().is_empty());
 }
@@ -111,7 +111,7 @@ fn reencoded(key: &[u8; 32], tail: &[u8]) -> String {
 }
 
 #[tokio::test]
-async fn a_miner_that_cannot_authorize_is_closed_after_three_tries() {
+async fn connection_closes_after_three_failed_logins() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     for _ in 0..3 {
@@ -122,7 +122,7 @@ async fn a_miner_that_cannot_authorize_is_closed_after_three_tries() {
 }
 
 #[tokio::test]
-async fn schemes_are_chosen_by_password_and_unknown_ones_are_refused() {
+async fn password_selects_scheme_and_unavailable_ones_are_rejected() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "scheme=solo").await;
     assert!(is_accepted(&client.share(1).await));
@@ -135,30 +135,30 @@ async fn schemes_are_chosen_by_password_and_unknown_ones_are_refused() {
 
     let mut other = pool.connect().await;
     other.send(&authorization(2, MINER, "scheme=pps")).await;
-    assert_refused(&other.line().await, 24, "pps");
+    assert_rejected(&other.line().await, 24, "pps");
 }
 
 #[tokio::test]
-async fn a_share_the_books_refuse_says_why() {
+async fn ledger_rejection_of_share_includes_reason() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "scheme=solo").await;
     pool.cluster.change_settings(|settings| settings.solo_offered = false);
-    assert_refused(&client.share(1).await, 20, "solo");
+    assert_rejected(&client.share(1).await, 20, "solo");
     pool.cluster.change_settings(|settings| settings.solo_offered = true);
     assert!(is_accepted(&client.share(1).await), "never booked, so it may come again");
 }
 
 #[tokio::test]
-async fn a_second_authorize_may_only_repeat_the_address() {
+async fn second_authorize_must_use_same_address() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     assert!(is_accepted(&client.authorize(&worker("other"), "x").await));
-    assert_eq!(refusal(&client.authorize(OTHER_MINER, "x").await).0, 24);
+    assert_eq!(rejection(&client.authorize(OTHER_MINER, "x").await).0, 24);
     assert_eq!(pool.server.sessions()[0].address, MINER);
 }
 
 #[tokio::test]
-async fn a_second_authorize_with_other_terms_is_refused_and_changes_nothing() {
+async fn second_authorize_with_different_settings_is_rejected() {
     let pool = Pool::start().await;
     pool.new_template(template_of(101, 1_000));
     let mut client = pool.miner(MINER, "scheme=solo,d=2").await;
@@ -171,11 +171,11 @@ async fn a_second_authorize_with_other_terms_is_refused_and_changes_nothing() {
         ("d=2,scheme=pplns", Some("scheme")),
         ("scheme=nonsense", Some("nonsense")),
     ];
-    for (password, word) in cases {
-        let answer = client.authorize(&worker("other"), password).await;
-        match word {
-            None => assert_eq!(answer["result"], true, "{password}: {answer}"),
-            Some(word) => assert_refused(&answer, 24, word),
+    for (password, expected) in cases {
+        let response = client.authorize(&worker("other"), password).await;
+        match expected {
+            None => assert_eq!(response["result"], true, "{password}: {response}"),
+            Some(expected) => assert_rejected(&response, 24, expected),
         }
     }
     let job = client.job.clone().unwrap();
@@ -185,7 +185,7 @@ async fn a_second_authorize_with_other_terms_is_refused_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn what_is_refused_is_counted_by_a_few_reasons() {
+async fn rejections_are_counted_by_reason() {
     let pool = Pool::start().await;
     let _present = pool.miner(MINER, "x").await;
     let mut client = pool.connect().await;
@@ -202,7 +202,7 @@ async fn what_is_refused_is_counted_by_a_few_reasons() {
     ] {
         let before = pool.metric("refusals_total", Some(reason));
         client.send(&line).await;
-        refusal(&client.line().await);
+        rejection(&client.line().await);
         if reason == "algorithm" {
             assert_eq!(client.line().await["method"], "mining.print");
         }
@@ -213,7 +213,7 @@ async fn what_is_refused_is_counted_by_a_few_reasons() {
 }
 
 #[tokio::test]
-async fn other_messages_are_answered_harmlessly_and_never_end_a_connection() {
+async fn other_messages_do_not_close_connection() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     for line in [
@@ -230,13 +230,13 @@ async fn other_messages_are_answered_harmlessly_and_never_end_a_connection() {
     }
     assert_eq!(client.line().await, json!({"id":6,"result":true}));
     assert_eq!(client.line().await, json!({"id":7,"result":true}));
-    let answer = client.line().await;
-    assert_eq!((answer["id"].as_str(), refusal(&answer).0), (Some("s"), 20));
+    let response = client.line().await;
+    assert_eq!((response["id"].as_str(), rejection(&response).0), (Some("s"), 20));
     assert_eq!(client.line().await, json!({"id":8,"method":"mining.pong"}));
 }
 
 #[tokio::test]
-async fn silent_miners_are_pinged_with_id_one() {
+async fn idle_miners_are_pinged_with_id_one() {
     let pool = Pool::configured(|config| config.ping_interval_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
     assert_eq!(client.raw_line().await.unwrap(), PING);
@@ -256,7 +256,7 @@ async fn new_templates_become_jobs_and_old_ones_are_refreshed() {
 }
 
 #[tokio::test]
-async fn a_miner_that_comes_before_the_first_template_waits_for_it() {
+async fn miner_connected_before_first_template_waits_for_it() {
     let pool = Pool::without_template(config(), GatedCluster::new(), 1).await;
     let mut client = pool.connect().await;
     client.login(MINER, "x").await;
@@ -266,33 +266,33 @@ async fn a_miner_that_comes_before_the_first_template_waits_for_it() {
 }
 
 #[tokio::test]
-async fn a_miner_without_the_present_algorithm_is_told() {
+async fn subscribe_without_current_algorithm_is_rejected() {
     let pool = Pool::start().await;
     let _other = pool.miner(MINER, "x").await;
     let mut client = pool.connect().await;
     client.send(r#"{"id":1,"method":"mining.subscribe","params":["old",["xel/v2"]]}"#).await;
-    assert_refused(&client.line().await, 20, "xel/v3");
+    assert_rejected(&client.line().await, 20, "xel/v3");
     assert_eq!(client.line().await["method"], "mining.print");
 }
 
 #[tokio::test]
-async fn a_pool_without_settings_says_so() {
-    let cluster = GatedCluster::unset();
+async fn pool_without_settings_rejects_login() {
+    let cluster = GatedCluster::without_settings();
     let pool = Pool::over(config(), cluster, 1).await;
     let mut client = pool.connect().await;
     client.send(&authorization(2, MINER, "x")).await;
-    assert_refused(&client.line().await, 20, "not set up");
+    assert_rejected(&client.line().await, 20, "not set up");
 }
 
 #[tokio::test]
-async fn shutdown_answers_what_is_under_way() {
+async fn share_in_flight_gets_response_before_shutdown() {
     let pool = Pool::start().await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
-    let id = pool.cluster.hold_up(client.send_share(&job.id, 1)).await;
+    let id = pool.cluster.hold_proposal(client.send_share(&job.id, 1)).await;
     let stopping = tokio::spawn(pool.server.shutdown());
     pool.cluster.open();
-    assert!(is_accepted(&client.answer(id).await));
+    assert!(is_accepted(&client.response(id).await));
     client.assert_closed_with("this node is shutting down").await;
     stopping.await.unwrap();
 }

@@ -4,16 +4,16 @@ use raftpool_chain::MinerWork;
 use raftpool_stratum::Encryption;
 use raftpool_xelis_mining::XATUM;
 
-use super::getwork::spoiled;
+use super::getwork::invalid_works;
 use crate::harness::clock::hide_stalls;
-use crate::harness::tls::Protection::{Plain, Tls};
+use crate::harness::tls::Transport::{Plain, Tls};
 use crate::harness::xatum::*;
 use crate::harness::*;
 
 /// The reference miner increments the job's nonce, changes nothing else, and keeps mining after a
 /// share.
 #[tokio::test]
-async fn the_reference_miner_mines_over_tls() {
+async fn reference_miner_mines_over_tls() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_miner("x").await;
     let job = client.job.clone().unwrap();
@@ -49,46 +49,46 @@ async fn tnn_miner_mines() {
     hash.reverse();
     let line = submission(&work, &hash);
     client.send(line.strip_prefix("submit~").unwrap()).await;
-    assert_eq!(client.answer().await, Ok(()));
+    assert_eq!(client.response().await, Ok(()));
     assert_eq!(pool.ledger_worker(MINER, "tnn").unwrap().shares, 1);
 }
 
 #[tokio::test]
-async fn a_proxy_may_change_the_time_and_the_end_of_the_extra_nonce_and_nothing_else() {
+async fn proxy_may_change_only_timestamp_and_extra_nonce_tail() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_miner("w").await;
     let other = pool.xatum_miner("w").await.job.unwrap().work;
     let work = client.job.clone().unwrap().work;
-    let mut free = work;
-    free.timestamp_ms += 1_000;
-    free.extra_nonce[28..].fill(0xff);
-    assert_eq!(client.submit(&free, &hash_of(&free)).await, Ok(()));
+    let mut modified = work;
+    modified.timestamp_ms += 1_000;
+    modified.extra_nonce[28..].fill(0xff);
+    assert_eq!(client.submit(&modified, &hash_of(&modified)).await, Ok(()));
 
-    for (word, work) in spoiled(work, other) {
+    for (expected, work) in invalid_works(work, other) {
         let reason = client.submit(&work, &hash_of(&work)).await.unwrap_err();
-        assert!(reason.contains(word), "{reason}");
+        assert!(reason.contains(expected), "{reason}");
     }
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
-async fn a_claimed_hash_never_speaks_for_a_share() {
+async fn claimed_hash_is_never_trusted_to_accept_share() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_client(Tls).await;
-    client.shake(&format!("{MINER}+4"), "w").await;
+    client.handshake(&format!("{MINER}+4"), "w").await;
     let job = client.next_job().await;
     let (low, low_hash) = job.solve(4, false, 0);
     let (good, good_hash) = job.solve(4, true, 0);
-    let refused = Err("low difficulty share: the job requires difficulty 4".to_owned());
+    let rejected = Err("low difficulty share: the job requires difficulty 4".to_owned());
 
     // The claimed hash misses the difficulty, so the share is not hashed.
-    let mut low_hash_both_ways = low_hash;
-    low_hash_both_ways[31] |= 0xc0;
-    assert_eq!(client.submit(&low, &low_hash_both_ways).await, refused);
+    let mut low_in_both_byte_orders = low_hash;
+    low_in_both_byte_orders[31] |= 0xc0;
+    assert_eq!(client.submit(&low, &low_in_both_byte_orders).await, rejected);
     assert_eq!(pool.histogram("hash_seconds"), 0);
     // A claimed hash that meets the difficulty is not trusted.
-    assert_eq!(client.submit(&low, &[0; 32]).await, refused);
-    assert_eq!(client.submit(&low, &good_hash).await, refused);
+    assert_eq!(client.submit(&low, &[0; 32]).await, rejected);
+    assert_eq!(client.submit(&low, &good_hash).await, rejected);
     assert_eq!(client.submit(&good, &good_hash).await, Ok(()));
     let duplicate = Err("duplicate share".to_owned());
     assert_eq!(client.submit(&good, &good_hash).await, duplicate);
@@ -98,33 +98,33 @@ async fn a_claimed_hash_never_speaks_for_a_share() {
     let (again, _) = job.solve(4, true, good.nonce + 1);
     let line = submission(&again, &[0; 32]).replace(&"00".repeat(32), "none");
     client.send(&line).await;
-    assert_eq!(client.answer().await, Ok(()));
+    assert_eq!(client.response().await, Ok(()));
 }
 
 #[tokio::test]
-async fn late_shares_count_within_the_grace_and_are_stale_beyond() {
+async fn late_shares_are_stale_only_after_grace_period() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_miner("w").await;
     let old = client.job.clone().unwrap().work;
-    for (height, is_taken) in [(103, true), (104, false), (125, false)] {
+    for (height, should_accept) in [(103, true), (104, false), (125, false)] {
         let newest = template(height);
         pool.new_template(newest.clone());
         while client.job.as_ref().unwrap().work.work_hash != newest.work_hash.0 {
             client.next_job().await;
         }
         let share = MinerWork { nonce: height, ..old };
-        match (client.submit(&share, &hash_of(&share)).await, is_taken) {
+        match (client.submit(&share, &hash_of(&share)).await, should_accept) {
             (Ok(()), true) => {}
             (Err(reason), false) if height == 104 => assert!(reason.contains("4 blocks")),
             (Err(reason), false) => assert!(reason.contains("at least 25 blocks old"), "{reason}"),
-            (answer, _) => panic!("{height}: {answer:?}"),
+            (response, _) => panic!("{height}: {response:?}"),
         }
     }
     assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
 }
 
 #[tokio::test]
-async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
+async fn block_is_submitted_with_miners_changes() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_miner("w").await;
     pool.new_template(template_of(101, 2));
@@ -139,11 +139,11 @@ async fn a_share_that_is_a_block_goes_to_the_daemon_as_the_miner_changed_it() {
 }
 
 #[tokio::test]
-async fn the_handshake_comes_first_and_there_is_one_try() {
+async fn invalid_first_message_closes_connection() {
     let pool = Pool::one_port().await;
     let share = submission(&MinerWork::from_bytes(&[0; 112]), &[0; 32]);
     let wrong = MINER.replacen("sfv", "sfw", 1);
-    for (line, word) in [
+    for (line, expected) in [
         (&*share, "the handshake must be sent first"),
         ("ping~{}", "the handshake must be sent first"),
         ("shake~[]", "requires a JSON object"),
@@ -159,14 +159,14 @@ async fn the_handshake_comes_first_and_there_is_one_try() {
         client.send(line).await;
         // Continue as if the handshake had succeeded.
         client.send(&share).await;
-        client.assert_closed_with(word).await;
+        client.assert_closed_with(expected).await;
     }
     assert_eq!(pool.server.sessions(), []);
     assert_eq!(pool.metric("shares_total", None), 0.0);
 }
 
 #[tokio::test]
-async fn a_handshake_says_what_stratum_miners_say_in_user_and_password() {
+async fn handshake_supports_stratum_user_and_password_options() {
     let pool = Pool::one_port().await;
     pool.new_template(template_of(101, 1_000));
     let mut client = pool.xatum_client(Tls).await;
@@ -188,7 +188,7 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
     // As if behind a TLS-terminating proxy.
     let mut plain = pool.xatum_client(Plain).await;
     plain.send("").await;
-    plain.shake(MINER, "plain").await;
+    plain.handshake(MINER, "plain").await;
     plain.next_job().await;
     let job = stratum.job.clone().unwrap();
     assert!(is_accepted(&stratum.submit(&job.id, 1).await));
@@ -198,25 +198,25 @@ async fn stratum_and_xatum_share_a_port_with_and_without_tls() {
     }
     // A connection cannot switch protocols.
     stratum.send("ping~{}").await;
-    assert_eq!(refusal(&stratum.line().await).0, 20);
+    assert_eq!(rejection(&stratum.line().await).0, 20);
 }
 
 #[tokio::test]
-async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
+async fn xatum_only_port_has_short_hello_timeout() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
-        config.listeners[0].speaks = XATUM;
+        config.listeners[0].protocol = XATUM;
         config.connections_per_ip_max = 3;
     })
     .await;
     let mut miner = pool.xatum_miner("w").await;
     let mut stratum = pool.xatum_client(Tls).await;
     stratum.send(SUBSCRIBE).await;
-    let (text, _) = stratum.last_words().await.unwrap();
+    let (text, _) = stratum.last_print().await.unwrap();
     assert!(text.contains("share requires") || text.contains("handshake"), "{text}");
     // On other ports, the hello timeout would outlast the test's deadline.
-    let mut silent = pool.xatum_client(Tls).await;
-    silent.assert_closed_with("timed out").await;
+    let mut unresponsive = pool.xatum_client(Tls).await;
+    unresponsive.assert_closed_with("timed out").await;
     let (work, hash) = miner.job.clone().unwrap().solve(1, true, 0);
     assert_eq!(miner.submit(&work, &hash).await, Ok(()));
 
@@ -226,7 +226,7 @@ async fn a_port_for_xatum_alone_is_short_with_who_says_nothing() {
 }
 
 #[tokio::test]
-async fn rubbish_costs_the_connection_and_nobody_else() {
+async fn garbage_closes_only_offending_connection() {
     let pool = Pool::one_port().await;
     let mut honest = pool.xatum_miner("honest").await;
     let mut client = pool.xatum_miner("w").await;
@@ -246,22 +246,22 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
         "SUBMIT~{}",
     ] {
         client.send(line).await;
-        let said = client.said().await;
-        assert!(matches!(said, Said::Print(_, 2)), "{line:.20}: {said:?}");
+        let message = client.received().await;
+        assert!(matches!(message, ServerMessage::Print(_, 2)), "{line:.20}: {message:?}");
     }
-    assert_eq!(client.said().await, Said::Closed);
+    assert_eq!(client.received().await, ServerMessage::Closed);
 
     let mut client = pool.xatum_miner("w").await;
     for data in ["", "zz", "?"] {
         client.send(&format!(r#"submit~{{"data":"{data}"}}"#)).await;
-        assert!(client.answer().await.unwrap_err().contains("112 bytes"));
+        assert!(client.response().await.unwrap_err().contains("112 bytes"));
     }
     client.send(&"a".repeat(20 * 1024)).await;
-    let (text, level) = client.last_words().await.unwrap_or(("long".into(), 3));
+    let (text, level) = client.last_print().await.unwrap_or(("long".into(), 3));
     assert!(text.contains("long") && level == 3, "{text}");
     let mut client = pool.xatum_miner("w").await;
     client.send_bytes(b"submit~\xff\xfe\n").await;
-    let (text, _) = client.last_words().await.unwrap();
+    let (text, _) = client.last_print().await.unwrap();
     assert!(text.contains("not text"), "{text}");
     for reason in ["malformed", "oversized", "binary"] {
         pool.until_disconnects(reason, 1.0).await;
@@ -271,7 +271,7 @@ async fn rubbish_costs_the_connection_and_nobody_else() {
 }
 
 #[tokio::test]
-async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
+async fn unresponsive_miner_is_pinged_and_closed() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
         config.idle_timeout_ms = 400;
@@ -279,49 +279,49 @@ async fn a_miner_is_pinged_and_closed_when_it_went_silent() {
     })
     .await;
     let mut alive = pool.xatum_miner("alive").await;
-    let silent = pool.xatum_miner("silent").await;
-    let answer = async {
+    let unresponsive = pool.xatum_miner("silent").await;
+    let response = async {
         loop {
-            match alive.said().await {
-                Said::Ping => alive.send("pong~{}").await,
-                Said::Job(_) => {}
+            match alive.received().await {
+                ServerMessage::Ping => alive.send("pong~{}").await,
+                ServerMessage::Job(_) => {}
                 other => panic!("{other:?}"),
             }
         }
     };
     tokio::select! {
-        () = answer => {}
+        () = response => {}
         () = pool.until_disconnects("idle", 1.0) => {}
     }
-    drop(silent);
+    drop(unresponsive);
     assert_eq!(pool.server.sessions()[0].worker, "alive");
     alive.send("ping~{}").await;
 }
 
 #[tokio::test]
-async fn a_share_under_way_is_answered_before_the_shutdown() {
+async fn share_in_flight_gets_response_before_shutdown() {
     let pool = Pool::one_port().await;
     let mut client = pool.xatum_client(Tls).await;
-    client.shake(MINER, "w").await;
+    client.handshake(MINER, "w").await;
     let (work, hash) = client.next_job().await.solve(1, true, 0);
-    pool.cluster.hold_up(client.send(&submission(&work, &hash))).await;
+    pool.cluster.hold_proposal(client.send(&submission(&work, &hash))).await;
     let (cluster, shutdown) = (pool.cluster.clone(), tokio::spawn(pool.server.shutdown()));
     cluster.open();
-    assert_eq!(client.answer().await, Ok(()));
+    assert_eq!(client.response().await, Ok(()));
     client.assert_closed_with("this node is shutting down").await;
-    in_time(shutdown).await.unwrap();
+    with_timeout(shutdown).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_plain_miner_is_told_by_a_tls_port_for_xatum_what_it_wants() {
+async fn xatum_tls_port_rejects_plaintext_with_hint() {
     let pool = Pool::with_tls(Encryption::Tls, |config| {
-        config.listeners[0].speaks = XATUM;
+        config.listeners[0].protocol = XATUM;
     })
     .await;
     let mut plain = pool.xatum_client(Plain).await;
-    plain.shake(MINER, "w").await;
-    let words = plain.last_words().await;
-    assert!(words.is_none_or(|(text, _)| text.contains("requires TLS")));
+    plain.handshake(MINER, "w").await;
+    let last = plain.last_print().await;
+    assert!(last.is_none_or(|(text, _)| text.contains("requires TLS")));
     let counted = pool.disconnects("plain_on_tls");
     assert_eq!(counted, 1.0);
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use raftpool_chain::{Hash, SubmitTransactionAnswer};
+use raftpool_chain::{Hash, SubmitTransactionResponse};
 
 use super::fixtures::pool;
 
@@ -81,7 +81,7 @@ pub(crate) struct FakeChain {
     /// The height and miner of blocks that the daemon stores but has not ordered.
     pub(crate) unordered: HashMap<Hash, (u64, String)>,
     /// Salts of transactions that the daemon rejects permanently.
-    pub(crate) refused_salts: BTreeSet<u64>,
+    pub(crate) rejected_salts: BTreeSet<u64>,
     /// Transactions with a lower fee stay in the mempool.
     pub(crate) fee_min: u64,
     /// Number of upcoming submissions that get a "try later" response.
@@ -92,18 +92,18 @@ pub(crate) struct FakeChain {
     pub(crate) peers_top: Option<u64>,
     /// The daemon serves mainnet instead of the pool's network.
     pub(crate) is_mainnet: bool,
-    pub(crate) is_alone: bool,
+    pub(crate) has_no_peers: bool,
     /// The lowest position that the daemon has not pruned.
     pub(crate) pruned: Option<u64>,
     /// The name of another configured daemon that is unavailable.
-    pub(crate) missing: Option<&'static str>,
+    pub(crate) unavailable_daemon: Option<&'static str>,
     /// Whether the daemon has lost its index of executed transactions.
     pub(crate) has_no_index: bool,
     /// The response to the next submission, bypassing validation.
-    pub(crate) forced_answer: Option<SubmitTransactionAnswer>,
+    pub(crate) forced_response: Option<SubmitTransactionResponse>,
     /// All transactions ever submitted.
     pub(crate) submitted: Vec<Tx>,
-    made: u64,
+    counter: u64,
 }
 
 impl FakeChain {
@@ -115,7 +115,7 @@ impl FakeChain {
 
     /// Creates a branch that shares no blocks with [`FakeChain::new`].
     pub(crate) fn with_other_hashes() -> Self {
-        let mut chain = Self { made: 1 << 32, ..Self::default() };
+        let mut chain = Self { counter: 1 << 32, ..Self::default() };
         chain.mine(STABILITY + 1);
         chain
     }
@@ -158,8 +158,8 @@ impl FakeChain {
         }
         let used = self.nonce_at(all) + executed.len() as u64;
         self.mempool.retain(|_, tx| tx.nonce >= used);
-        self.made += 1;
-        let hash = Hash(*blake3::hash(&self.made.to_be_bytes()).as_bytes());
+        self.counter += 1;
+        let hash = Hash(*blake3::hash(&self.counter.to_be_bytes()).as_bytes());
         let fees = 7 * executed.len() as u64;
         self.blocks.push(FakeBlock {
             is_old: false,
@@ -174,17 +174,17 @@ impl FakeChain {
     }
 
     /// Returns the block at `position`, if the daemon serves it.
-    pub(crate) fn shown(&self, position: u64) -> Option<&FakeBlock> {
-        let is_shown = position <= self.top() && self.pruned.is_none_or(|from| position >= from);
+    pub(crate) fn visible(&self, position: u64) -> Option<&FakeBlock> {
+        let is_visible = position <= self.top() && self.pruned.is_none_or(|from| position >= from);
         let block = self.blocks.get(usize::try_from(position).ok()?);
-        block.filter(|_| is_shown)
+        block.filter(|_| is_visible)
     }
 
     /// Executes a transaction by another holder of the pool's key.
     pub(crate) fn foreign_spend(&mut self) {
         let nonce = self.nonce_at(self.blocks.len() as u64);
-        self.made += 1;
-        let salt = FOREIGN_SALT + self.made;
+        self.counter += 1;
+        let salt = FOREIGN_SALT + self.counter;
         let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers: vec![("thief".into(), 1)] };
         self.mempool.clear();
         self.mempool.insert(tx.hash(), tx);
@@ -222,8 +222,8 @@ impl FakeChain {
 
     /// Returns the hash and topoheight of the block that executed `tx`, if the daemon reports it.
     pub(crate) fn execution(&self, tx: Hash) -> Option<(Hash, u64)> {
-        let mut shown = self.blocks.iter().zip(0..=self.top());
-        shown
+        let mut visible = self.blocks.iter().zip(0..=self.top());
+        visible
             .find(|(block, _)| block.executed.iter().any(|executed| executed.hash() == tx))
             .map(|(block, topoheight)| (block.hash, topoheight))
             .filter(|_| !self.has_no_index)
@@ -241,16 +241,16 @@ impl FakeChain {
     }
 
     /// Applies the daemon's checks in the same order (protocol facts, section 6.3).
-    pub(crate) fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionAnswer {
-        use SubmitTransactionAnswer as A;
-        let refusal = |kind: &str| (kind.to_owned(), "says the fake daemon".to_owned());
+    pub(crate) fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionResponse {
+        use SubmitTransactionResponse as A;
+        let error = |kind: &str| (kind.to_owned(), "says the fake daemon".to_owned());
         let Some(tx) = Tx::decode(bytes) else {
-            let (kind, message) = refusal("INVALID_TRANSACTION");
-            return A::Refused { kind, message };
+            let (kind, message) = error("INVALID_TRANSACTION");
+            return A::Rejected { kind, message };
         };
         self.submitted.push(tx.clone());
-        if let Some(answer) = self.forced_answer.take() {
-            return answer;
+        if let Some(response) = self.forced_response.take() {
+            return response;
         }
         let hash = tx.hash();
         if self.executed().any(|executed| *executed == tx) {
@@ -260,21 +260,21 @@ impl FakeChain {
             return A::AlreadyPending;
         }
         if self.mempool.values().any(|pending| pending.nonce == tx.nonce) {
-            let (kind, message) = refusal("TX_NONCE_ALREADY_USED");
+            let (kind, message) = error("TX_NONCE_ALREADY_USED");
             return A::NonceConflict { kind, message };
         }
         if tx.nonce != self.nonce_at(self.blocks.len() as u64) {
-            let (kind, message) = refusal("INVALID_NONCE");
+            let (kind, message) = error("INVALID_NONCE");
             return A::NonceConflict { kind, message };
         }
         if self.try_later > 0 {
             self.try_later -= 1;
-            let (kind, message) = refusal("INVALID_REFERENCE_BLOCK_HEIGHT");
+            let (kind, message) = error("INVALID_REFERENCE_BLOCK_HEIGHT");
             return A::TryLater { kind, message };
         }
-        if self.refused_salts.contains(&tx.salt) {
-            let (kind, message) = refusal("INVALID_TX_FEE");
-            return A::Refused { kind, message };
+        if self.rejected_salts.contains(&tx.salt) {
+            let (kind, message) = error("INVALID_TX_FEE");
+            return A::Rejected { kind, message };
         }
         self.mempool.insert(hash, tx);
         A::Accepted

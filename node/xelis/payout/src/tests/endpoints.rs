@@ -6,31 +6,31 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, BuiltTransaction, ChainBlock, ChainError, ChainInfo,
-    ChainReader, Execution, Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SpentTo,
-    SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template, Transfer, Wallet,
+    ChainReader, Execution, Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SpentTransfer,
+    SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template, Transfer, Wallet,
     WalletSpend,
 };
 use raftpool_ledger::Clock;
 
 use super::chain::{FakeBlock, FakeChain, Tx};
 use super::fixtures::{TestClock, one, pool};
-use super::isolation::{Fault, Method, strike};
-use super::world::kill;
+use super::harness::kill;
+use super::isolation::{Fault, Method, inject_fault};
 
 /// The injected outcome of one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fate {
-    Works,
+pub(crate) enum CallOutcome {
+    Succeeds,
     /// The call has no effect and returns an error.
     Fails,
     /// The call takes effect, but the response is lost.
-    AnswerLost,
+    ResponseLost,
     /// The call takes effect, but the caller crashes before receiving the response.
-    DiesAfterwards,
+    CallerCrashes,
 }
 
 /// Chooses each call's outcome by method name. May also modify the fixture or unwind.
-pub(crate) type Fates = Arc<dyn Fn(&'static str) -> Fate + Send + Sync>;
+pub(crate) type CallHook = Arc<dyn Fn(&'static str) -> CallOutcome + Send + Sync>;
 
 /// Inspects every submitted transaction before the daemon processes it.
 pub(crate) type Inspector = Arc<dyn Fn(&[u8]) + Send + Sync>;
@@ -40,7 +40,7 @@ pub(crate) struct FakeDaemon {
     pub(crate) chain: Arc<Mutex<FakeChain>>,
     /// The chain of a second daemon, which is only used for cross-checks.
     pub(crate) second: Option<Arc<Mutex<FakeChain>>>,
-    pub(crate) fates: Fates,
+    pub(crate) call_hook: CallHook,
     pub(crate) inspector: Inspector,
 }
 
@@ -51,22 +51,26 @@ impl FakeDaemon {
         run: impl FnOnce(&mut FakeChain) -> T + Send + 'a,
     ) -> BoxFuture<'a, Result<T, ChainError>> {
         Box::pin(async move {
-            let fate = (self.fates)(method);
+            let outcome = (self.call_hook)(method);
             tokio::task::yield_now().await;
-            fated(fate, method, || run(&mut self.chain.lock()))
+            apply_outcome(outcome, method, || run(&mut self.chain.lock()))
         })
     }
 }
 
-fn fated<T>(fate: Fate, method: &'static str, run: impl FnOnce() -> T) -> Result<T, ChainError> {
-    match fate {
-        Fate::Works => Ok(run()),
-        Fate::Fails => Err(ChainError::NoHealthyDaemon { problems: Vec::new() }),
-        Fate::DiesAfterwards => {
+fn apply_outcome<T>(
+    outcome: CallOutcome,
+    method: &'static str,
+    run: impl FnOnce() -> T,
+) -> Result<T, ChainError> {
+    match outcome {
+        CallOutcome::Succeeds => Ok(run()),
+        CallOutcome::Fails => Err(ChainError::NoHealthyDaemon { problems: Vec::new() }),
+        CallOutcome::CallerCrashes => {
             run();
             kill();
         }
-        Fate::AnswerLost => {
+        CallOutcome::ResponseLost => {
             run();
             Err(ChainError::TimedOut { endpoint: "fake".into(), method, timeout_ms: 1 })
         }
@@ -101,7 +105,7 @@ impl ChainReader for FakeDaemon {
         self.call("sync_status", |chain| SyncStatus {
             our_topoheight: chain.top(),
             best_topoheight: chain.peers_top,
-            peers: u64::from(!chain.is_alone),
+            peers: u64::from(!chain.has_no_peers),
         })
     }
 
@@ -119,7 +123,7 @@ impl ChainReader for FakeDaemon {
             }
             let position = chain.blocks.iter().position(|block| block.hash == hash)?;
             let topoheight = position as u64;
-            Some(describe(chain.shown(topoheight)?, topoheight))
+            Some(describe(chain.visible(topoheight)?, topoheight))
         })
     }
 }
@@ -132,7 +136,7 @@ impl MiningDaemon for FakeDaemon {
     fn submit_block<'a>(
         &'a self,
         _: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         unimplemented!("payouts do not mine")
     }
 }
@@ -145,7 +149,7 @@ impl PayoutDaemon for FakeDaemon {
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
         let read = self.call("ordered_blocks", move |chain| {
             let range = first_topoheight..=last_topoheight;
-            let shown = range.clone().map(|at| Some(describe(chain.shown(at)?, at)));
+            let shown = range.clone().map(|at| Some(describe(chain.visible(at)?, at)));
             let blocks: Option<Vec<ChainBlock>> = shown.collect();
             blocks.filter(|blocks| (1..=20).contains(&blocks.len()))
         });
@@ -171,7 +175,7 @@ impl PayoutDaemon for FakeDaemon {
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         (self.inspector)(tx);
         self.call("submit_transaction", |chain| chain.submit(tx))
     }
@@ -187,26 +191,26 @@ impl PayoutDaemon for FakeDaemon {
         self.call("is_pending", move |chain| chain.mempool.contains_key(&tx))
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
-        let missing = self.chain.lock().missing;
-        let named = missing.map(|name| (name.to_owned(), "it is away".to_owned()));
+    fn unhealthy_members(&self) -> Vec<(String, String)> {
+        let shortfall = self.chain.lock().unavailable_daemon;
+        let named = shortfall.map(|name| (name.to_owned(), "it is away".to_owned()));
         named.into_iter().collect()
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
+    fn healthy_members(&self) -> Vec<Arc<dyn PayoutDaemon>> {
         let Some(second) = &self.second else {
             return Vec::new();
         };
         let first = Self { second: None, ..self.clone() };
         // Prefix the method names, so that tests can target the second daemon's calls.
-        let fates = first.fates.clone();
+        let call_hook = first.call_hook.clone();
         let second = Self {
             chain: second.clone(),
-            fates: Arc::new(move |method| match method {
-                "info" => fates("second info"),
-                "block" => fates("second block"),
-                "ordered_blocks" => fates("second ordered_blocks"),
-                other => fates(other),
+            call_hook: Arc::new(move |method| match method {
+                "info" => call_hook("second info"),
+                "block" => call_hook("second block"),
+                "ordered_blocks" => call_hook("second ordered_blocks"),
+                other => call_hook(other),
             }),
             ..first.clone()
         };
@@ -233,20 +237,20 @@ fn describe(block: &FakeBlock, topoheight: u64) -> ChainBlock {
 #[derive(Default)]
 pub(crate) struct WalletState {
     pub(crate) salt: u64,
-    pub(crate) refuses: BTreeSet<String>,
+    pub(crate) rejected_payees: BTreeSet<String>,
     /// Payees that trigger a fault.
     pub(super) faults: BTreeMap<String, (Method, Fault)>,
     /// If set, every build fails with this error kind.
-    pub(crate) refuses_all: Option<&'static str>,
+    pub(crate) build_error: Option<&'static str>,
     /// The spendable amount, if less than the balance. Spending more fails as in the official
     /// wallet.
     pub(crate) funds: Option<u64>,
     /// Overrides the wallet's address.
     pub(crate) address: Option<String>,
     pub(crate) is_offline: bool,
-    pub(crate) behind: u64,
+    pub(crate) lag: u64,
     /// An amount subtracted from the reported balance.
-    pub(crate) missing: u64,
+    pub(crate) shortfall: u64,
     /// The balance and nonce of an abandoned branch, reported until a rescan.
     pub(crate) stale: Option<(u64, u64)>,
     /// The wallet's daemon is still on that branch, so a rescan does not help.
@@ -257,7 +261,7 @@ pub(crate) struct WalletState {
     /// Number of builds since the cache was cleared. Must never exceed one.
     pub(crate) cached: u32,
     /// Corrupts each built transaction.
-    pub(crate) spoil: Option<fn(&mut BuiltTransaction)>,
+    pub(crate) corrupt: Option<fn(&mut BuiltTransaction)>,
     pub(crate) builds: u32,
     /// Every call hangs.
     pub(crate) hangs: bool,
@@ -269,13 +273,13 @@ pub(crate) struct WalletState {
 pub(crate) struct FakeWallet {
     pub(crate) chain: Arc<Mutex<FakeChain>>,
     pub(crate) state: Arc<Mutex<WalletState>>,
-    pub(crate) fates: Fates,
+    pub(crate) call_hook: CallHook,
 }
 
-fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTo {
+fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTransfer {
     let payee = Address::parse_payee(address, Network::Devnet).ok();
     let plain = |payee: &Address| Address::from_key(*payee.public_key(), Network::Devnet).ok();
-    SpentTo {
+    SpentTransfer {
         address: (payee.as_ref().and_then(plain)).map_or(address.clone(), |it| it.to_string()),
         data: payee.and_then(|payee| payee.data_json()),
         amount_atomic: *amount_atomic,
@@ -293,12 +297,12 @@ impl FakeWallet {
         run: impl FnOnce(&mut WalletState, &FakeChain) -> T + Send + 'a,
     ) -> BoxFuture<'a, Result<T, ChainError>> {
         Box::pin(async move {
-            let fate = (self.fates)(method);
+            let outcome = (self.call_hook)(method);
             tokio::task::yield_now().await;
             if self.state.lock().hangs {
                 std::future::pending::<()>().await;
             }
-            fated(fate, method, || {
+            apply_outcome(outcome, method, || {
                 let chain = self.chain.lock();
                 run(&mut self.state.lock(), &chain)
             })
@@ -326,13 +330,13 @@ impl Wallet for FakeWallet {
     }
 
     fn topoheight(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
-        self.call("topoheight", |state, chain| chain.top().saturating_sub(state.behind))
+        self.call("topoheight", |state, chain| chain.top().saturating_sub(state.lag))
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, ChainError>> {
         self.call("balance", |state, chain| {
             let balance = state.stale.map_or(chain.balance(), |(balance, _)| balance);
-            balance.saturating_sub(state.missing)
+            balance.saturating_sub(state.shortfall)
         })
     }
 
@@ -375,7 +379,7 @@ impl Wallet for FakeWallet {
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
         let estimate = self.call("estimate_fee", |state, _| fee(transfers.len()) + state.extra_fee);
         Box::pin(async move {
-            strike(&self.state, Method::Estimate, transfers).await?;
+            inject_fault(&self.state, Method::Estimate, transfers).await?;
             estimate.await
         })
     }
@@ -391,7 +395,7 @@ impl Wallet for FakeWallet {
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>> {
         let built = self.call("build", move |state, chain| {
-            let refused = |kind: &str, code: i64| ChainError::Rpc {
+            let rpc_error = |kind: &str, code: i64| ChainError::Rpc {
                 endpoint: "fake".into(),
                 method: "build_transaction",
                 code,
@@ -406,18 +410,18 @@ impl Wallet for FakeWallet {
                 .iter()
                 .map(|t| (t.destination.as_str().to_owned(), t.amount_atomic))
                 .collect();
-            if let Some(kind) = state.refuses_all {
-                return Err(refused(kind, -32004));
+            if let Some(kind) = state.build_error {
+                return Err(rpc_error(kind, -32004));
             }
             if transfers.is_empty() || transfers.len() > 255 {
-                return Err(refused("MAX_TRANSFER_COUNT_REACHED", -32004));
+                return Err(rpc_error("MAX_TRANSFER_COUNT_REACHED", -32004));
             }
-            if transfers.iter().any(|(address, _)| state.refuses.contains(address)) {
-                return Err(refused("INVALID_NETWORK", -32004));
+            if transfers.iter().any(|(address, _)| state.rejected_payees.contains(address)) {
+                return Err(rpc_error("INVALID_NETWORK", -32004));
             }
             let sum: u64 = transfers.iter().map(|(_, amount)| amount).sum();
             if state.funds.is_some_and(|funds| funds < sum + fee_atomic) {
-                return Err(refused("PROOF", -32004));
+                return Err(rpc_error("PROOF", -32004));
             }
             let reference = chain.stable();
             let tx = Tx { nonce, fee: fee_atomic, salt: state.salt, reference, transfers };
@@ -430,13 +434,13 @@ impl Wallet for FakeWallet {
                 transfers: tx.transfers,
                 reference_topoheight: reference,
             };
-            if let Some(spoil) = state.spoil {
-                spoil(&mut built);
+            if let Some(corrupt) = state.corrupt {
+                corrupt(&mut built);
             }
             Ok(built)
         });
         Box::pin(async move {
-            strike(&self.state, Method::Build, transfers).await?;
+            inject_fault(&self.state, Method::Build, transfers).await?;
             built.await?
         })
     }

@@ -54,11 +54,11 @@ pub(crate) fn settings() -> Settings {
 }
 
 /// Returns a configuration without delays, in which every observation counts.
-pub(crate) fn hasty() -> PayoutConfig {
+pub(crate) fn fast_config() -> PayoutConfig {
     PayoutConfig {
         step_interval: Duration::from_millis(1),
-        poke_gap: Duration::ZERO,
-        sighting_gap: Duration::ZERO,
+        wake_debounce: Duration::ZERO,
+        observation_gap: Duration::ZERO,
         resend_interval: Duration::ZERO,
         retry_interval: Duration::ZERO,
         sample_blocks: 10,

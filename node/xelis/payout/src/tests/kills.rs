@@ -1,12 +1,12 @@
 //! Kills the process before and after each action, and checks that its successor recovers.
 
 use super::fixtures::miner;
-use super::world::{Node, World, survive};
+use super::harness::{Node, PayoutFixture, catch_kill};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{PayoutPoint, StepHook};
 
 /// The crash points that a successful payout passes.
-const SMOOTH: [PayoutPoint; 10] = [
+const HAPPY_PATH_POINTS: [PayoutPoint; 10] = [
     PayoutPoint::BeforeReserve,
     PayoutPoint::AfterReserve,
     PayoutPoint::BeforeBuild,
@@ -21,89 +21,89 @@ const SMOOTH: [PayoutPoint; 10] = [
 
 /// Runs until the process is killed, mining a block whenever it waits. Returns false if the payouts
 /// completed first.
-async fn run_to_death(world: &World, mut driver: Node<PayoutDriver>) -> bool {
+async fn run_until_killed(fixture: &PayoutFixture, mut driver: Node<PayoutDriver>) -> bool {
     for _ in 0..200 {
-        match survive(driver.step()).await {
+        match catch_kill(driver.step()).await {
             None => return true,
             Some(step) if step.acted() => {}
-            Some(_) if world.is_all_paid() => return false,
+            Some(_) if fixture.is_all_paid() => return false,
             Some(_) => {
-                world.mine(1);
-                world.clock.advance(100);
+                fixture.mine(1);
+                fixture.clock.advance(100);
             }
         }
     }
     panic!("neither killed nor done");
 }
 
-fn owing(miners: u64) -> World {
-    let world = World::new();
+fn fixture_with_balances(miners: u64) -> PayoutFixture {
+    let fixture = PayoutFixture::new();
     for number in 1..=miners {
-        world.credit(&miner(number), 300_000 * number);
+        fixture.credit(&miner(number), 300_000 * number);
     }
-    world
+    fixture
 }
 
 #[tokio::test]
-async fn killed_at_any_point_a_payout_is_finished_once_by_the_next_process() {
-    for point in SMOOTH {
-        let world = owing(3);
-        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
-        world.next_term();
-        world.finish(&mut world.driver()).await;
-        assert_eq!(world.confirmed().len(), 1, "killed at {point}");
-        assert_eq!(world.chain.lock().executed().count(), 1, "killed at {point}");
+async fn payout_completes_once_after_kill_at_any_point() {
+    for point in HAPPY_PATH_POINTS {
+        let fixture = fixture_with_balances(3);
+        assert!(run_until_killed(&fixture, fixture.driver_killed_at(point)).await, "{point}");
+        fixture.next_term();
+        fixture.finish(&mut fixture.driver()).await;
+        assert_eq!(fixture.confirmed().len(), 1, "killed at {point}");
+        assert_eq!(fixture.chain.lock().executed().count(), 1, "killed at {point}");
     }
 }
 
 #[tokio::test]
-async fn killed_at_any_two_points_a_payout_is_finished_once() {
-    for first in SMOOTH {
-        for second in SMOOTH {
-            let world = owing(2);
-            run_to_death(&world, world.driver_killed_at(first)).await;
+async fn payout_completes_once_after_kills_at_any_two_points() {
+    for first in HAPPY_PATH_POINTS {
+        for second in HAPPY_PATH_POINTS {
+            let fixture = fixture_with_balances(2);
+            run_until_killed(&fixture, fixture.driver_killed_at(first)).await;
             // Some points are not reached a second time, in which case this process finishes the
             // payout.
-            run_to_death(&world, world.driver_killed_at(second)).await;
-            world.finish(&mut world.driver()).await;
-            assert_eq!(world.confirmed().len(), 1, "killed at {first}, then at {second}");
-            assert_eq!(world.chain.lock().executed().count(), 1);
+            run_until_killed(&fixture, fixture.driver_killed_at(second)).await;
+            fixture.finish(&mut fixture.driver()).await;
+            assert_eq!(fixture.confirmed().len(), 1, "killed at {first}, then at {second}");
+            assert_eq!(fixture.chain.lock().executed().count(), 1);
         }
     }
 }
 
 #[tokio::test]
-async fn killed_around_a_release_what_was_set_aside_is_there_once() {
+async fn kill_around_release_returns_reserved_funds_once() {
     for point in [PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease] {
-        let world = owing(2);
-        world.wallet.lock().refuses.insert(miner(1));
-        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
-        world.wallet.lock().refuses.clear();
-        world.finish(&mut world.driver()).await;
+        let fixture = fixture_with_balances(2);
+        fixture.wallet.lock().rejected_payees.insert(miner(1));
+        assert!(run_until_killed(&fixture, fixture.driver_killed_at(point)).await, "{point}");
+        fixture.wallet.lock().rejected_payees.clear();
+        fixture.finish(&mut fixture.driver()).await;
     }
 }
 
 #[tokio::test]
-async fn killed_around_a_stop_payouts_end_up_stopped() {
+async fn kill_around_pause_still_pauses_payouts() {
     for point in [PayoutPoint::BeforePause, PayoutPoint::AfterPause] {
-        let world = owing(1);
-        let mut driver = world.driver();
+        let fixture = fixture_with_balances(1);
+        let mut driver = fixture.driver();
         driver.step().await;
         driver.step().await;
-        world.chain.lock().foreign_spend();
-        world.mine_to_stability();
-        assert!(run_to_death(&world, world.driver_killed_at(point)).await, "{point}");
-        let mut driver = world.driver();
+        fixture.chain.lock().foreign_spend();
+        fixture.mine_to_stability();
+        assert!(run_until_killed(&fixture, fixture.driver_killed_at(point)).await, "{point}");
+        let mut driver = fixture.driver();
         for _ in 0..4 {
             driver.step().await;
         }
-        assert!(world.view(|view| view.payouts_paused()).is_some(), "killed at {point}");
-        assert_eq!(world.miner(&miner(1)).in_flight_atomic, 300_000);
+        assert!(fixture.view(|view| view.payouts_paused()).is_some(), "killed at {point}");
+        assert_eq!(fixture.miner(&miner(1)).in_flight_atomic, 300_000);
     }
 }
 
 #[tokio::test]
-async fn killed_around_the_end_of_a_block_it_ends_once() {
+async fn block_is_settled_or_orphaned_once_despite_kill() {
     let points = [
         PayoutPoint::BeforeSettle,
         PayoutPoint::AfterSettle,
@@ -111,28 +111,28 @@ async fn killed_around_the_end_of_a_block_it_ends_once() {
         PayoutPoint::AfterOrphan,
     ];
     for point in points {
-        let world = World::new();
-        let (hash, height) = world.chain.lock().mine_for_pool(1_000);
-        world.record(hash, height, &miner(1));
-        world.record(raftpool_chain::Hash([5; 32]), height, &miner(2));
-        world.mine(60);
-        let hook: StepHook = std::sync::Arc::new(move |met| {
-            if met == point {
-                super::world::kill();
+        let fixture = PayoutFixture::new();
+        let (hash, height) = fixture.chain.lock().mine_for_pool(1_000);
+        fixture.record(hash, height, &miner(1));
+        fixture.record(raftpool_chain::Hash([5; 32]), height, &miner(2));
+        fixture.mine(60);
+        let hook: StepHook = std::sync::Arc::new(move |reached| {
+            if reached == point {
+                super::harness::kill();
             }
         });
-        let mut settler = world.settler_on(world.ledger.clone(), Some(hook));
+        let mut settler = fixture.settler_on(fixture.ledger.clone(), Some(hook));
         let mut killed = false;
         for _ in 0..10 {
-            killed |= survive(settler.step()).await.is_none();
+            killed |= catch_kill(settler.step()).await.is_none();
         }
         assert!(killed, "{point} was never met");
-        let mut settler = world.settler();
+        let mut settler = fixture.settler();
         for _ in 0..10 {
             settler.step().await;
         }
-        let totals = world.view(|view| view.totals());
+        let totals = fixture.view(|view| view.totals());
         assert_eq!((totals.blocks_settled, totals.blocks_orphaned), (1, 1), "killed at {point}");
-        assert_eq!(world.miner(&miner(1)).balance_atomic, 1_000);
+        assert_eq!(fixture.miner(&miner(1)).balance_atomic, 1_000);
     }
 }

@@ -14,24 +14,29 @@ use raftpool_ledger::testing::MemoryCluster;
 pub(crate) struct NodeCluster {
     ledger: Arc<MemoryCluster>,
     node_id: u64,
-    believed: Mutex<Leadership>,
+    known_leadership: Mutex<Leadership>,
     /// Whether reads confirm leadership, as real ones do. If not, a deposed leader keeps running
     /// and is stopped only by the term in its commands.
-    is_confirmed: bool,
+    confirms_leadership: bool,
 }
 
 impl NodeCluster {
     /// Creates a node that knows the current leader.
-    pub(crate) fn new(ledger: Arc<MemoryCluster>, node_id: u64, is_confirmed: bool) -> Arc<Self> {
-        let cluster = Self { ledger, node_id, believed: Mutex::default(), is_confirmed };
-        cluster.learn();
+    pub(crate) fn new(
+        ledger: Arc<MemoryCluster>,
+        node_id: u64,
+        confirms_leadership: bool,
+    ) -> Arc<Self> {
+        let cluster =
+            Self { ledger, node_id, known_leadership: Mutex::default(), confirms_leadership };
+        cluster.refresh_leadership();
         Arc::new(cluster)
     }
 
     /// Updates the node's view to the current leader.
-    pub(crate) fn learn(&self) {
-        let truth = self.ledger.leadership();
-        *self.believed.lock() = Leadership { node_id: self.node_id, ..truth };
+    pub(crate) fn refresh_leadership(&self) {
+        let actual = self.ledger.leadership();
+        *self.known_leadership.lock() = Leadership { node_id: self.node_id, ..actual };
     }
 }
 
@@ -45,9 +50,9 @@ impl Cluster for NodeCluster {
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        let truth = self.ledger.leadership();
+        let actual = self.ledger.leadership();
         Box::pin(async move {
-            if self.is_confirmed && self.believed.lock().term != truth.term {
+            if self.confirms_leadership && self.known_leadership.lock().term != actual.term {
                 return Err(ReadError::NotCurrent("deposed".into()));
             }
             self.ledger.linearize().await
@@ -55,7 +60,7 @@ impl Cluster for NodeCluster {
     }
 
     fn leadership(&self) -> Leadership {
-        *self.believed.lock()
+        *self.known_leadership.lock()
     }
 
     fn watch(&self) -> BoxStream<ClusterEvent> {

@@ -8,17 +8,17 @@ use raftpool_payout as service;
 
 use super::chain::{FOREIGN_SALT, Tx};
 use super::fixtures::miner;
+use super::harness::PayoutFixture;
 use super::payees::integrated;
-use super::world::World;
 use property::{Income, Network, Transaction};
 
-impl Network for World {
+impl Network for PayoutFixture {
     const CREATED_AT_MS: u64 = 1_700_000_060_000;
 
-    fn new(has_past: bool) -> Self {
-        let world = Self::new();
-        let mut chain = world.chain.lock();
-        if has_past {
+    fn new(has_history: bool) -> Self {
+        let fixture = Self::new();
+        let mut chain = fixture.chain.lock();
+        if has_history {
             chain.mine_for_pool(900_000_000);
             let past = Tx {
                 nonce: 0,
@@ -34,7 +34,7 @@ impl Network for World {
             block.is_old = true;
         }
         drop(chain);
-        world
+        fixture
     }
 
     fn coin(&self) -> PayoutCoin {
@@ -67,7 +67,7 @@ impl Network for World {
         Income {
             hash: hash.0,
             height,
-            amount_atomic: amount_atomic + chain.shown(height).unwrap().fees,
+            amount_atomic: amount_atomic + chain.visible(height).unwrap().fees,
         }
     }
 
@@ -80,12 +80,12 @@ impl Network for World {
     }
 
     fn transactions(&self) -> Vec<Transaction> {
-        let shown = |tx: &Tx| Transaction {
+        let convert = |tx: &Tx| Transaction {
             hash: tx.hash().0,
             fee_atomic: tx.fee,
             transfers: tx.transfers.clone(),
         };
-        self.chain.lock().executed().map(shown).collect()
+        self.chain.lock().executed().map(convert).collect()
     }
 
     fn balance_atomic(&self) -> u64 {
@@ -94,12 +94,12 @@ impl Network for World {
 }
 
 #[tokio::test]
-async fn no_restore_pays_twice_or_charges_another_payee() {
+async fn restore_never_pays_twice_or_charges_wrong_payee() {
     let situations = [
         "a right guess",
         "a wrong guess",
         "an ambiguous payee",
         "an execution after the reconciliation",
     ];
-    property::check::<World>(&situations).await;
+    property::check::<PayoutFixture>(&situations).await;
 }

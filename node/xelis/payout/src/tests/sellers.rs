@@ -11,20 +11,20 @@ use raftpool_ledger::{Clock, Outcome};
 use raftpool_payout::LeftOutReason;
 
 use super::fixtures::{miner, settings};
+use super::harness::PayoutFixture;
 use super::rules::AMOUNT;
-use super::simulation::simulated;
-use super::world::World;
+use super::simulation::run_simulation;
 
 /// Creates a fixture with a USD gateway in which miner 1 has a balance and an active PayPal
 /// destination.
-fn with_seller() -> World {
-    let (world, seller) = (World::new(), miner(1));
-    world.credit(&seller, AMOUNT);
+fn with_seller() -> PayoutFixture {
+    let (fixture, seller) = (PayoutFixture::new(), miner(1));
+    fixture.credit(&seller, AMOUNT);
     let session = OpenOwnerSession {
         miner: seller.clone(),
         session_hash: vec![1; 32],
         challenge: vec![1; 16],
-        expires_at_ms: world.clock.now_ms() + 60_000,
+        expires_at_ms: fixture.clock.now_ms() + 60_000,
     };
     let proof = AddressProof { miner: seller.clone(), owner_session_hash: vec![1; 32] };
     for body in [
@@ -36,24 +36,24 @@ fn with_seller() -> World {
         sign_destination(&seller, 1),
         confirm_destination(&seller, 1),
     ] {
-        let outcome = world.propose(body);
+        let outcome = fixture.propose(body);
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
-    world
+    fixture
 }
 
 #[tokio::test]
-async fn a_seller_is_skipped_for_the_gateway_and_paid_on_chain_without_a_usable_price() {
-    let world = with_seller();
-    let mut driver = world.driver();
-    world.propose(sample_price("USD", 1_000_000_000, world.clock.now_ms()));
-    let seen = simulated(&driver).await;
+async fn seller_is_paid_on_chain_only_without_a_usable_price() {
+    let fixture = with_seller();
+    let mut driver = fixture.driver();
+    fixture.propose(sample_price("USD", 1_000_000_000, fixture.clock.now_ms()));
+    let simulation = run_simulation(&driver).await;
     let reason = LeftOutReason::Gateway("the balance is below the minimum".into());
-    assert_eq!((seen.payees.len(), &seen.left_out[0].reason), (0, &reason));
+    assert_eq!((simulation.payees.len(), &simulation.left_out[0].reason), (0, &reason));
 
-    world.propose(sample_price("EUR", 1_000_000_000, world.clock.now_ms()));
-    assert_eq!(simulated(&driver).await.payees[0].address, miner(1));
-    world.finish(&mut driver).await;
-    assert!(world.executed_to(&miner(1)) > 0);
-    world.check_books();
+    fixture.propose(sample_price("EUR", 1_000_000_000, fixture.clock.now_ms()));
+    assert_eq!(run_simulation(&driver).await.payees[0].address, miner(1));
+    fixture.finish(&mut driver).await;
+    assert!(fixture.executed_to(&miner(1)) > 0);
+    fixture.check_ledger();
 }

@@ -10,32 +10,32 @@ use raftpool_ledger::testing::{Fault, credit_shares, record_block, sample_share}
 use raftpool_ledger::view::BlockStatus;
 
 use super::chain::{FakeChain, STABILITY};
-use super::endpoints::Fate;
+use super::endpoints::CallOutcome;
 use super::fixtures::{miner, pool};
-use super::world::World;
+use super::harness::PayoutFixture;
 use raftpool_payout::AlarmKind;
 use raftpool_payout::BlockStep;
 
-fn found(world: &World, reward: u64) -> (Hash, u64) {
-    let (hash, height) = world.chain.lock().mine_for_pool(reward);
-    world.record(hash, height, &miner(1));
+fn find_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {
+    let (hash, height) = fixture.chain.lock().mine_for_pool(reward);
+    fixture.record(hash, height, &miner(1));
     (hash, height)
 }
 
-fn is_maturing(world: &World, hash: Hash) -> bool {
-    world.block(hash).status == BlockStatus::Maturing
+fn is_maturing(fixture: &PayoutFixture, hash: Hash) -> bool {
+    fixture.block(hash).status == BlockStatus::Maturing
 }
 
 #[tokio::test]
-async fn a_block_is_settled_when_stable_and_not_one_block_earlier() {
-    let world = World::new();
-    let (hash, height) = found(&world, 4_000);
-    world.chain.lock().blocks[height as usize].fees = 21;
-    let mut settler = world.settler();
+async fn block_is_settled_exactly_when_stable() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = find_block(&fixture, 4_000);
+    fixture.chain.lock().blocks[height as usize].fees = 21;
+    let mut settler = fixture.settler();
     assert_eq!(settler.step().await, BlockStep::Maturing { blocks: 1 });
-    world.mine(STABILITY - 1);
+    fixture.mine(STABILITY - 1);
     assert_eq!(settler.step().await, BlockStep::Maturing { blocks: 1 });
-    world.mine(1);
+    fixture.mine(1);
     let settled = BlockStep::Settled {
         hash: hash.to_string(),
         amount_atomic: 4_021,
@@ -43,29 +43,29 @@ async fn a_block_is_settled_when_stable_and_not_one_block_earlier() {
     };
     assert_eq!(settler.step().await, settled);
     assert_eq!(settler.step().await, BlockStep::NothingMaturing);
-    assert_eq!(world.miner(&miner(1)).balance_atomic, 4_021);
+    assert_eq!(fixture.miner(&miner(1)).balance_atomic, 4_021);
 }
 
 /// The block has more miners than one command can credit, and the leader restarts between commands.
 #[tokio::test]
-async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
-    let world = World::new();
+async fn large_block_is_fully_distributed_across_leader_changes() {
+    let fixture = PayoutFixture::new();
     let miners = 3_000_u64;
     let share = |number| Share {
         scheme: Scheme::Pplns.into(),
         ..sample_share(&format!("many{number:04}"), 1_000, 10_000_000)
     };
-    world.propose(credit_shares(1, (0..miners).map(share).collect()));
-    let (hash, height) = world.chain.lock().mine_for_pool(3_000_000);
+    fixture.propose(credit_shares(1, (0..miners).map(share).collect()));
+    let (hash, height) = fixture.chain.lock().mine_for_pool(3_000_000);
     let body = record_block(hash.0, height, share(0));
-    assert_eq!(world.propose(body), Outcome::Done);
-    world.mine(STABILITY);
-    let mut settler = world.settler();
+    assert_eq!(fixture.propose(body), Outcome::Done);
+    fixture.mine(STABILITY);
+    let mut settler = fixture.settler();
     assert!(matches!(settler.step().await, BlockStep::Settled { .. }));
     let mut steps = 0;
     loop {
         // Each iteration uses a new settler, which resumes from the stored record.
-        let mut settler = world.settler();
+        let mut settler = fixture.settler();
         match settler.step().await {
             BlockStep::Distributed { .. } => steps += 1,
             step => {
@@ -75,44 +75,44 @@ async fn a_block_of_many_miners_is_handed_out_to_the_last_one_whoever_leads() {
         }
     }
     assert_eq!(steps, miners / 1_024);
-    let first = world.miner("many0000").balance_atomic;
-    let last = world.miner("many2999").balance_atomic;
+    let first = fixture.miner("many0000").balance_atomic;
+    let last = fixture.miner("many2999").balance_atomic;
     // The first miner has two shares; each credit is rounded down.
     assert!(last > 0 && first.abs_diff(2 * last) <= 1, "{first} and {last}");
 }
 
 #[tokio::test]
-async fn a_block_ordered_late_is_settled_like_any_other() {
-    let world = World::new();
-    let (hash, height) = found(&world, 4_000);
+async fn block_ordered_late_is_settled() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = find_block(&fixture, 4_000);
     let unordered = (height, pool().as_str().to_owned());
-    world.chain.lock().unordered.insert(hash, unordered);
-    let mut settler = world.settler();
-    world.mine(STABILITY + 5);
+    fixture.chain.lock().unordered.insert(hash, unordered);
+    let mut settler = fixture.settler();
+    fixture.mine(STABILITY + 5);
     for _ in 0..5 {
         assert_eq!(settler.step().await, BlockStep::Maturing { blocks: 1 });
     }
-    world.chain.lock().unordered.clear();
+    fixture.chain.lock().unordered.clear();
     assert!(matches!(settler.step().await, BlockStep::Settled { .. }));
 }
 
 #[tokio::test]
-async fn a_missing_block_is_given_up_after_the_margin_and_three_looks() {
+async fn missing_block_is_orphaned_after_margin_and_three_polls() {
     for unordered in [true, false] {
-        let world = World::new();
+        let fixture = PayoutFixture::new();
         let hash = Hash([3; 32]);
-        let height = world.chain.lock().top();
-        world.record(hash, height, &miner(1));
+        let height = fixture.chain.lock().top();
+        fixture.record(hash, height, &miner(1));
         if unordered {
             let entry = (height, pool().as_str().to_owned());
-            world.chain.lock().unordered.insert(hash, entry);
+            fixture.chain.lock().unordered.insert(hash, entry);
         }
-        let mut settler = world.settler();
-        world.mine(STABILITY + 23);
+        let mut settler = fixture.settler();
+        fixture.mine(STABILITY + 23);
         for _ in 0..5 {
             assert_eq!(settler.step().await, BlockStep::Maturing { blocks: 1 });
         }
-        world.mine(1);
+        fixture.mine(1);
         for _ in 0..2 {
             assert_eq!(settler.step().await, BlockStep::Maturing { blocks: 1 });
         }
@@ -122,102 +122,104 @@ async fn a_missing_block_is_given_up_after_the_margin_and_three_looks() {
 }
 
 #[tokio::test]
-async fn looks_at_a_missing_block_do_not_count_when_it_was_seen_in_between() {
-    let world = World::new();
-    let (hash, height) = found(&world, 4_000);
-    world.mine(STABILITY * 3);
-    let mut settler = world.settler();
+async fn missing_block_count_resets_when_block_is_seen() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = find_block(&fixture, 4_000);
+    fixture.mine(STABILITY * 3);
+    let mut settler = fixture.settler();
     let unordered = (height, pool().as_str().to_owned());
-    world.chain.lock().unordered.insert(hash, unordered.clone());
+    fixture.chain.lock().unordered.insert(hash, unordered.clone());
     settler.step().await;
     settler.step().await;
-    world.ledger.fail_next(1, Fault::NotAccepted);
-    world.chain.lock().unordered.clear();
+    fixture.ledger.fail_next(1, Fault::NotAccepted);
+    fixture.chain.lock().unordered.clear();
     let step = settler.step().await;
     assert!(matches!(step, BlockStep::Waiting(_)), "the settlement did not get through: {step:?}");
-    world.chain.lock().unordered.insert(hash, unordered);
+    fixture.chain.lock().unordered.insert(hash, unordered);
     settler.step().await;
     settler.step().await;
-    assert!(is_maturing(&world, hash));
+    assert!(is_maturing(&fixture, hash));
 }
 
 #[tokio::test]
 async fn an_unsynced_or_failing_daemon_orphans_nothing() {
-    let world = World::new();
+    let fixture = PayoutFixture::new();
     let hash = Hash([3; 32]);
-    world.record(hash, 1, &miner(1));
-    world.mine(STABILITY * 4);
-    let mut settler = world.settler();
-    let top = world.chain.lock().top();
-    world.chain.lock().peers_top = Some(top + 100);
+    fixture.record(hash, 1, &miner(1));
+    fixture.mine(STABILITY * 4);
+    let mut settler = fixture.settler();
+    let top = fixture.chain.lock().top();
+    fixture.chain.lock().peers_top = Some(top + 100);
     for _ in 0..10 {
         assert!(matches!(settler.step().await, BlockStep::Waiting(_)));
     }
-    world.chain.lock().peers_top = None;
+    fixture.chain.lock().peers_top = None;
     for method in ["info", "sync_status", "block"] {
-        for fate in [Fate::Fails, Fate::AnswerLost] {
-            world.set_fates(move |called| if called == method { fate } else { Fate::Works });
+        for fate in [CallOutcome::Fails, CallOutcome::ResponseLost] {
+            fixture.set_faults(
+                move |called| if called == method { fate } else { CallOutcome::Succeeds },
+            );
             for _ in 0..10 {
                 assert!(matches!(settler.step().await, BlockStep::Waiting(_)));
             }
         }
     }
-    assert!(is_maturing(&world, hash));
+    assert!(is_maturing(&fixture, hash));
 }
 
 #[tokio::test]
-async fn a_block_that_pays_somebody_else_is_never_final_and_raises_an_alarm() {
-    let world = World::new();
-    let (hash, height) = found(&world, 4_000);
-    world.chain.lock().blocks[height as usize].miner = miner(7);
-    world.mine(STABILITY * 4);
-    let mut settler = world.settler();
+async fn block_paying_another_address_stays_maturing_and_raises_alarm() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = find_block(&fixture, 4_000);
+    fixture.chain.lock().blocks[height as usize].miner = miner(7);
+    fixture.mine(STABILITY * 4);
+    let mut settler = fixture.settler();
     for _ in 0..10 {
         settler.step().await;
     }
     assert_eq!(settler.alarms(), [AlarmKind::ForeignMiner]);
-    assert!(is_maturing(&world, hash));
+    assert!(is_maturing(&fixture, hash));
 }
 
 #[tokio::test]
-async fn one_block_that_cannot_be_asked_about_does_not_keep_the_others_waiting() {
-    let world = World::new();
-    let (first, _) = found(&world, 4_000);
-    found(&world, 5_000);
-    found(&world, 6_000);
-    world.mine_to_stability();
-    let asked = Mutex::new(0);
+async fn failed_block_query_does_not_delay_other_blocks() {
+    let fixture = PayoutFixture::new();
+    let (first, _) = find_block(&fixture, 4_000);
+    find_block(&fixture, 5_000);
+    find_block(&fixture, 6_000);
+    fixture.mine_to_stability();
+    let calls = Mutex::new(0);
     // The first block query of each step fails.
-    world.set_fates(move |method| {
-        let mut asked = asked.lock();
+    fixture.set_faults(move |method| {
+        let mut calls = calls.lock();
         match method {
-            "info" => Fate::Works,
+            "info" => CallOutcome::Succeeds,
             "block" => {
-                *asked += 1;
-                if *asked % 2 == 1 { Fate::Fails } else { Fate::Works }
+                *calls += 1;
+                if *calls % 2 == 1 { CallOutcome::Fails } else { CallOutcome::Succeeds }
             }
-            _ => Fate::Works,
+            _ => CallOutcome::Succeeds,
         }
     });
-    let mut settler = world.settler();
+    let mut settler = fixture.settler();
     for _ in 0..2 {
         let step = settler.step().await;
         assert!(matches!(step, BlockStep::Settled { .. }), "{step:?}");
     }
-    assert_eq!(world.view(|view| view.totals()).blocks_settled, 2);
+    assert_eq!(fixture.view(|view| view.totals()).blocks_settled, 2);
     let _ = first;
 }
 
 #[tokio::test]
-async fn an_amount_the_ledger_refuses_raises_an_alarm_and_the_others_go_on() {
-    let world = World::new();
-    found(&world, 0);
-    let (good, _) = found(&world, 5_000);
-    world.mine_to_stability();
-    let mut settler = world.settler();
+async fn rejected_amount_raises_alarm_and_other_blocks_settle() {
+    let fixture = PayoutFixture::new();
+    find_block(&fixture, 0);
+    let (good, _) = find_block(&fixture, 5_000);
+    fixture.mine_to_stability();
+    let mut settler = fixture.settler();
     let step = settler.step().await;
     assert!(matches!(step, BlockStep::Waiting(_)), "{step:?}");
-    assert_eq!(settler.alarms(), [AlarmKind::CommandRefused]);
+    assert_eq!(settler.alarms(), [AlarmKind::CommandRejected]);
     let settled = BlockStep::Settled {
         hash: good.to_string(),
         amount_atomic: 5_000,
@@ -227,36 +229,36 @@ async fn an_amount_the_ledger_refuses_raises_an_alarm_and_the_others_go_on() {
 }
 
 #[tokio::test]
-async fn a_settlement_of_unknown_fate_is_settled_once() {
+async fn settlement_with_unknown_outcome_is_applied_once() {
     for fault in [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost] {
-        let world = World::new();
-        found(&world, 4_000);
-        world.mine_to_stability();
-        world.ledger.fail_next(1, fault);
-        let mut settler = world.settler();
+        let fixture = PayoutFixture::new();
+        find_block(&fixture, 4_000);
+        fixture.mine_to_stability();
+        fixture.ledger.fail_next(1, fault);
+        let mut settler = fixture.settler();
         for _ in 0..3 {
             settler.step().await;
         }
-        assert_eq!(world.miner(&miner(1)).balance_atomic, 4_000, "{fault:?}");
+        assert_eq!(fixture.miner(&miner(1)).balance_atomic, 4_000, "{fault:?}");
         assert_eq!(settler.alarms(), []);
     }
 }
 
 #[tokio::test]
-async fn a_block_that_a_second_daemon_knows_is_not_given_up() {
-    let mut world = World::new();
+async fn block_known_to_second_daemon_is_not_orphaned() {
+    let mut fixture = PayoutFixture::new();
     let second = Arc::new(Mutex::new(FakeChain::with_other_hashes()));
     let (known, height) = second.lock().mine_for_pool(4_000);
     second.lock().mine(STABILITY * 3);
-    world.second = Some(second);
+    fixture.second = Some(second);
     let unknown = Hash([3; 32]);
-    world.record(known, height, &miner(1));
-    world.record(unknown, height, &miner(2));
-    world.mine(STABILITY * 3);
-    let mut settler = world.settler();
+    fixture.record(known, height, &miner(1));
+    fixture.record(unknown, height, &miner(2));
+    fixture.mine(STABILITY * 3);
+    let mut settler = fixture.settler();
     for _ in 0..10 {
         settler.step().await;
     }
-    assert!(is_maturing(&world, known));
-    assert!(matches!(world.block(unknown).status, BlockStatus::Orphaned { .. }));
+    assert!(is_maturing(&fixture, known));
+    assert!(matches!(fixture.block(unknown).status, BlockStatus::Orphaned { .. }));
 }

@@ -8,7 +8,7 @@ use raftpool_ledger::command::command::Body;
 
 use super::chain::{FakeChain, STABILITY};
 use super::fixtures::miner;
-use super::world::{Node, World};
+use super::harness::{Node, PayoutFixture};
 use raftpool_payout::AlarmKind;
 use raftpool_payout::testing::BlockSettler;
 
@@ -16,28 +16,28 @@ const REWARD: u64 = 4_000_000;
 
 /// Creates a pool in which miner 1 found a block that is well past stability. Also returns the
 /// block's height.
-fn with_stable_block() -> (World, usize) {
-    let world = World::new();
-    let (hash, height) = world.chain.lock().mine_for_pool(REWARD);
-    world.record(hash, height, &miner(1));
-    world.mine(STABILITY * 4);
-    (world, usize::try_from(height).unwrap())
+fn with_stable_block() -> (PayoutFixture, usize) {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(REWARD);
+    fixture.record(hash, height, &miner(1));
+    fixture.mine(STABILITY * 4);
+    (fixture, usize::try_from(height).unwrap())
 }
 
-async fn alarms_after_a_while(settler: &mut Node<BlockSettler>) -> Vec<AlarmKind> {
+async fn alarms_after_steps(settler: &mut Node<BlockSettler>) -> Vec<AlarmKind> {
     for _ in 0..10 {
         settler.step().await;
     }
     settler.alarms()
 }
 
-async fn check_paid_exactly(world: &World, settler: &mut Node<BlockSettler>) {
-    assert_eq!(alarms_after_a_while(settler).await, []);
-    world.finish(&mut world.driver()).await;
-    assert_eq!(world.miner(&miner(1)).earned_atomic, REWARD);
-    assert_eq!(world.confirmed().len(), 1);
-    let accounts = world.view(|view| view.accounts());
-    assert_eq!(u128::from(world.chain.lock().balance()), accounts.balances_atomic);
+async fn check_paid_exactly(fixture: &PayoutFixture, settler: &mut Node<BlockSettler>) {
+    assert_eq!(alarms_after_steps(settler).await, []);
+    fixture.finish(&mut fixture.driver()).await;
+    assert_eq!(fixture.miner(&miner(1)).earned_atomic, REWARD);
+    assert_eq!(fixture.confirmed().len(), 1);
+    let accounts = fixture.view(|view| view.accounts());
+    assert_eq!(u128::from(fixture.chain.lock().balance()), accounts.balances_atomic);
 }
 
 #[tokio::test]
@@ -47,50 +47,50 @@ async fn a_block_is_paid_once_its_daemon_is_repaired() {
         (AlarmKind::WrongNetwork, |chain, _| chain.is_mainnet = true),
         (AlarmKind::HistoryPruned, |chain, at| chain.pruned = Some(at as u64 + 1)),
         (AlarmKind::ImplausibleReward, |chain, at| chain.blocks[at].reward *= 100),
-        (AlarmKind::CommandRefused, |chain, at| chain.blocks[at].reward = 0),
+        (AlarmKind::CommandRejected, |chain, at| chain.blocks[at].reward = 0),
     ];
     for (kind, fault) in faults {
-        let (world, height) = with_stable_block();
-        let healthy = world.chain.lock().clone();
-        fault(&mut world.chain.lock(), height);
-        let mut settler = world.settler();
-        assert_eq!(alarms_after_a_while(&mut settler).await, [kind]);
-        *world.chain.lock() = healthy;
-        check_paid_exactly(&world, &mut settler).await;
+        let (fixture, height) = with_stable_block();
+        let healthy = fixture.chain.lock().clone();
+        fault(&mut fixture.chain.lock(), height);
+        let mut settler = fixture.settler();
+        assert_eq!(alarms_after_steps(&mut settler).await, [kind]);
+        *fixture.chain.lock() = healthy;
+        check_paid_exactly(&fixture, &mut settler).await;
     }
 }
 
 #[tokio::test]
 async fn a_block_is_paid_once_a_daemon_that_disagrees_is_removed() {
-    let (mut world, height) = with_stable_block();
-    world.add_second().lock().blocks[height].reward += 1;
-    let alarms = alarms_after_a_while(&mut world.settler()).await;
+    let (mut fixture, height) = with_stable_block();
+    fixture.add_second_daemon().lock().blocks[height].reward += 1;
+    let alarms = alarms_after_steps(&mut fixture.settler()).await;
     assert_eq!(alarms, [AlarmKind::DaemonsDisagree]);
-    world.second = None;
-    check_paid_exactly(&world, &mut world.settler()).await;
+    fixture.second = None;
+    check_paid_exactly(&fixture, &mut fixture.settler()).await;
 }
 
 #[tokio::test]
 async fn a_lost_block_is_orphaned_once_every_daemon_responds() {
-    let (world, _) = with_stable_block();
-    world.record(Hash([5; 32]), 1, &miner(1));
-    world.chain.lock().missing = Some("the second daemon");
-    let mut settler = world.settler();
-    let alarms = alarms_after_a_while(&mut settler).await;
+    let (fixture, _) = with_stable_block();
+    fixture.record(Hash([5; 32]), 1, &miner(1));
+    fixture.chain.lock().unavailable_daemon = Some("the second daemon");
+    let mut settler = fixture.settler();
+    let alarms = alarms_after_steps(&mut settler).await;
     assert_eq!(alarms, [AlarmKind::DaemonMissing]);
-    world.chain.lock().missing = None;
-    check_paid_exactly(&world, &mut settler).await;
+    fixture.chain.lock().unavailable_daemon = None;
+    check_paid_exactly(&fixture, &mut settler).await;
 }
 
 #[tokio::test]
 async fn a_block_that_pays_another_address_is_discarded() {
-    let (world, _) = with_stable_block();
-    let (hash, height) = world.chain.lock().mine_for_pool(REWARD);
-    world.record(hash, height, &miner(1));
-    world.chain.lock().blocks[usize::try_from(height).unwrap()].miner = miner(7);
-    world.mine(STABILITY * 4);
-    let mut settler = world.settler();
-    let alarms = alarms_after_a_while(&mut settler).await;
+    let (fixture, _) = with_stable_block();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(REWARD);
+    fixture.record(hash, height, &miner(1));
+    fixture.chain.lock().blocks[usize::try_from(height).unwrap()].miner = miner(7);
+    fixture.mine(STABILITY * 4);
+    let mut settler = fixture.settler();
+    let alarms = alarms_after_steps(&mut settler).await;
     assert_eq!(alarms, [AlarmKind::ForeignMiner]);
     let discard = Body::OrphanBlock(OrphanBlock {
         hash: hash.0.to_vec(),
@@ -98,6 +98,6 @@ async fn a_block_that_pays_another_address_is_discarded() {
         keeps_weights: true,
         is_manual: true,
     });
-    assert_eq!(world.propose(discard), Outcome::Done);
-    check_paid_exactly(&world, &mut settler).await;
+    assert_eq!(fixture.propose(discard), Outcome::Done);
+    check_paid_exactly(&fixture, &mut settler).await;
 }

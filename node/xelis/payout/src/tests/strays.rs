@@ -9,22 +9,22 @@ use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
 
 use super::chain::STABILITY;
 use super::fixtures::{miner, pool};
+use super::harness::{PayoutFixture, catch_kill};
 use super::scanner::killed_at;
-use super::world::{World, survive};
 use raftpool_payout::AlarmKind;
 use raftpool_payout::PayoutPoint;
 use raftpool_payout::ScanStep;
 
 /// Mines a pool block and enough further blocks to make it stable. Returns its hash and height.
-fn paid(world: &World, reward: u64) -> (Hash, u64) {
-    let found = world.chain.lock().mine_for_pool(reward);
-    world.chain.lock().blocks[found.1 as usize].fees = 5;
-    world.mine(STABILITY + 10);
+fn mine_stable_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {
+    let found = fixture.chain.lock().mine_for_pool(reward);
+    fixture.chain.lock().blocks[found.1 as usize].fees = 5;
+    fixture.mine(STABILITY + 10);
     found
 }
 
-async fn scan(world: &World) -> Vec<ScanStep> {
-    let mut scanner = world.scanner();
+async fn scan(fixture: &PayoutFixture) -> Vec<ScanStep> {
+    let mut scanner = fixture.scanner();
     let mut steps = Vec::new();
     loop {
         let step = scanner.step().await;
@@ -35,8 +35,8 @@ async fn scan(world: &World) -> Vec<ScanStep> {
     }
 }
 
-fn counts(world: &World) -> StrayCounts {
-    world.view(|view| view.stray_counts())
+fn counts(fixture: &PayoutFixture) -> StrayCounts {
+    fixture.view(|view| view.stray_counts())
 }
 
 fn reported(hash: Hash, amount_atomic: u64) -> ScanStep {
@@ -49,52 +49,52 @@ fn reported(hash: Hash, amount_atomic: u64) -> ScanStep {
 }
 
 #[tokio::test]
-async fn a_block_that_the_books_do_not_have_is_reported_once_and_never_booked() {
-    let world = World::new();
-    let (hash, height) = paid(&world, 4_000);
-    let steps = scan(&world).await;
+async fn stray_block_is_reported_once_and_never_credited() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = mine_stable_block(&fixture, 4_000);
+    let steps = scan(&fixture).await;
     let reports = steps.iter().filter(|step| matches!(step, ScanStep::Reported { .. }));
     assert_eq!(reports.collect::<Vec<_>>(), [&reported(hash, 4_005)]);
-    let strays = world.view(|view| view.stray_blocks());
+    let strays = fixture.view(|view| view.stray_blocks());
     assert_eq!((strays[0].hash, strays[0].topoheight), (hash.0, height));
     assert_eq!(strays[0].amount_atomic, 4_005);
-    assert_eq!(world.view(|view| view.accounts()).income_atomic, 0);
-    assert_eq!(world.view(|view| view.totals()).blocks, 0);
+    assert_eq!(fixture.view(|view| view.accounts()).income_atomic, 0);
+    assert_eq!(fixture.view(|view| view.totals()).blocks, 0);
 
     // Any leader raises the alarm until the block is acknowledged.
-    let mut scanner = world.scanner();
+    let mut scanner = fixture.scanner();
     scanner.step().await;
     assert_eq!(scanner.alarms(), [AlarmKind::StrayBlocks]);
-    let outcome = world.propose(Body::AcknowledgeBlock(AcknowledgeBlock {
+    let outcome = fixture.propose(Body::AcknowledgeBlock(AcknowledgeBlock {
         hash: hash.0.to_vec(),
         reason: "found before the restore".into(),
     }));
     assert_eq!(outcome, Outcome::Done);
     scanner.step().await;
     assert_eq!(scanner.alarms(), []);
-    assert_eq!(scan(&world).await, []);
+    assert_eq!(scan(&fixture).await, []);
 }
 
 #[tokio::test]
-async fn a_block_from_before_the_pool_was_created_is_no_stray() {
-    let world = World::new();
-    let (_, height) = paid(&world, 4_000);
-    world.chain.lock().blocks[height as usize].is_old = true;
-    let (newer, _) = paid(&world, 3_000);
-    scan(&world).await;
-    let strays = world.view(|view| view.stray_blocks());
+async fn block_older_than_pool_is_not_stray() {
+    let fixture = PayoutFixture::new();
+    let (_, height) = mine_stable_block(&fixture, 4_000);
+    fixture.chain.lock().blocks[height as usize].is_old = true;
+    let (newer, _) = mine_stable_block(&fixture, 3_000);
+    scan(&fixture).await;
+    let strays = fixture.view(|view| view.stray_blocks());
     assert_eq!(Vec::from_iter(strays.iter().map(|it| it.hash)), [newer.0]);
 }
 
 #[tokio::test]
-async fn a_block_that_the_books_lack_is_known_as_soon_as_it_is_stable() {
-    let world = World::new();
-    let (hash, height) = world.chain.lock().mine_for_pool(4_000);
-    world.mine(STABILITY - 1);
-    scan(&world).await;
-    assert_eq!(counts(&world), StrayCounts::default());
-    world.mine(1);
-    let mut scanner = world.scanner();
+async fn stray_block_is_reported_as_soon_as_stable() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(4_000);
+    fixture.mine(STABILITY - 1);
+    scan(&fixture).await;
+    assert_eq!(counts(&fixture), StrayCounts::default());
+    fixture.mine(1);
+    let mut scanner = fixture.scanner();
     assert_eq!(scanner.step().await, reported(hash, 4_000));
     // The scan stops here, because the next sample is incomplete.
     let topoheight = Some(height);
@@ -103,33 +103,33 @@ async fn a_block_that_the_books_lack_is_known_as_soon_as_it_is_stable() {
 }
 
 #[tokio::test]
-async fn a_block_that_is_recorded_late_is_no_stray_any_more() {
-    let world = World::new();
-    let (hash, height) = paid(&world, 4_000);
-    scan(&world).await;
-    assert_eq!(counts(&world).unacknowledged, 1);
-    world.record(hash, height, &miner(1));
-    assert_eq!(counts(&world), StrayCounts::default());
-    let mut scanner = world.scanner();
+async fn block_recorded_late_is_no_longer_stray() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = mine_stable_block(&fixture, 4_000);
+    scan(&fixture).await;
+    assert_eq!(counts(&fixture).unacknowledged, 1);
+    fixture.record(hash, height, &miner(1));
+    assert_eq!(counts(&fixture), StrayCounts::default());
+    let mut scanner = fixture.scanner();
     scanner.step().await;
     assert_eq!(scanner.alarms(), []);
 }
 
 #[tokio::test]
-async fn recorded_blocks_and_those_of_others_are_not_reported() {
-    let world = World::new();
-    let (hash, height) = paid(&world, 4_000);
-    world.record(hash, height, &miner(1));
-    let steps = scan(&world).await;
+async fn recorded_and_foreign_blocks_are_not_reported() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = mine_stable_block(&fixture, 4_000);
+    fixture.record(hash, height, &miner(1));
+    let steps = scan(&fixture).await;
     assert!(!steps.is_empty());
     assert!(steps.iter().all(|step| matches!(step, ScanStep::Published { .. })), "{steps:?}");
-    assert_eq!(counts(&world), StrayCounts::default());
+    assert_eq!(counts(&fixture), StrayCounts::default());
 }
 
 /// Records and orphans a block of miner 1 that the daemon reports as unordered.
-fn given_up(world: &World, keeps_weights: bool) -> (Hash, u64) {
+fn orphaned_block(fixture: &PayoutFixture, keeps_weights: bool) -> (Hash, u64) {
     let hash = Hash([3; 32]);
-    let height = world.chain.lock().top();
+    let height = fixture.chain.lock().top();
     let share = Share {
         miner: miner(1),
         worker: "rig".into(),
@@ -142,24 +142,24 @@ fn given_up(world: &World, keeps_weights: bool) -> (Hash, u64) {
     };
     let record =
         RecordBlock { hash: hash.0.to_vec(), height, share: Some(share), ..RecordBlock::default() };
-    assert_eq!(world.propose(Body::RecordBlock(record)), Outcome::Done);
+    assert_eq!(fixture.propose(Body::RecordBlock(record)), Outcome::Done);
     let unordered = (height, pool().as_str().to_owned());
-    world.chain.lock().unordered.insert(hash, unordered);
+    fixture.chain.lock().unordered.insert(hash, unordered);
     let orphan = OrphanBlock {
         hash: hash.0.to_vec(),
         reason: "not ordered".into(),
         keeps_weights,
         is_manual: false,
     };
-    assert_eq!(world.propose(Body::OrphanBlock(orphan)), Outcome::Done);
-    world.mine(STABILITY * 2);
+    assert_eq!(fixture.propose(Body::OrphanBlock(orphan)), Outcome::Done);
+    fixture.mine(STABILITY * 2);
     (hash, height)
 }
 
 /// Puts the block back into the already scanned part of the order, as if the daemon had temporarily
 /// lost it.
-fn comes_back(world: &World, (hash, height): (Hash, u64)) {
-    let mut chain = world.chain.lock();
+fn restore_block(fixture: &PayoutFixture, (hash, height): (Hash, u64)) {
+    let mut chain = fixture.chain.lock();
     chain.unordered.clear();
     let block = &mut chain.blocks[height as usize];
     (block.hash, block.miner, block.reward) = (hash, pool().as_str().to_owned(), 700);
@@ -167,72 +167,72 @@ fn comes_back(world: &World, (hash, height): (Hash, u64)) {
 }
 
 #[tokio::test]
-async fn a_block_that_was_given_up_and_came_back_is_settled_after_all() {
-    let world = World::new();
-    let block = given_up(&world, true);
-    assert!(!scan(&world).await.is_empty());
-    assert_eq!(world.view(|view| view.totals()).blocks_orphaned, 1);
+async fn reappearing_orphan_is_reopened_and_settled() {
+    let fixture = PayoutFixture::new();
+    let block = orphaned_block(&fixture, true);
+    assert!(!scan(&fixture).await.is_empty());
+    assert_eq!(fixture.view(|view| view.totals()).blocks_orphaned, 1);
 
-    comes_back(&world, block);
-    let steps = scan(&world).await;
+    restore_block(&fixture, block);
+    let steps = scan(&fixture).await;
     let hash = block.0.to_string();
     assert_eq!(steps[0], ScanStep::Reopened { hash });
-    assert_eq!(counts(&world), StrayCounts::default());
-    let mut settler = world.settler();
+    assert_eq!(counts(&fixture), StrayCounts::default());
+    let mut settler = fixture.settler();
     while settler.step().await.acted() {}
-    let totals = world.view(|view| view.totals());
+    let totals = fixture.view(|view| view.totals());
     assert_eq!((totals.blocks_settled, totals.blocks_orphaned), (1, 0));
-    assert_eq!(world.miner(&miner(1)).balance_atomic, 700);
-    assert_eq!(scan(&world).await, []);
+    assert_eq!(fixture.miner(&miner(1)).balance_atomic, 700);
+    assert_eq!(scan(&fixture).await, []);
 }
 
 #[tokio::test]
-async fn a_block_that_came_back_is_reported_when_its_weights_are_gone() {
-    let world = World::new();
-    let block = given_up(&world, false);
-    assert!(!scan(&world).await.is_empty());
-    assert_eq!(counts(&world), StrayCounts::default(), "it does not pay");
+async fn reappearing_orphan_without_weights_is_reported_as_stray() {
+    let fixture = PayoutFixture::new();
+    let block = orphaned_block(&fixture, false);
+    assert!(!scan(&fixture).await.is_empty());
+    assert_eq!(counts(&fixture), StrayCounts::default(), "it does not pay");
 
-    comes_back(&world, block);
-    let steps = scan(&world).await;
+    restore_block(&fixture, block);
+    let steps = scan(&fixture).await;
     assert_eq!(steps[0], reported(block.0, 700));
-    assert_eq!(world.miner(&miner(1)).balance_atomic, 0);
-    assert_eq!(scan(&world).await, []);
+    assert_eq!(fixture.miner(&miner(1)).balance_atomic, 0);
+    assert_eq!(scan(&fixture).await, []);
 }
 
 #[tokio::test]
-async fn whoever_dies_around_taking_up_again_does_it_once() {
+async fn block_is_reopened_once_despite_crash() {
     for point in [PayoutPoint::BeforeReopen, PayoutPoint::AfterReopen] {
-        let world = World::new();
-        let block = given_up(&world, true);
-        scan(&world).await;
-        comes_back(&world, block);
-        let mut scanner = killed_at(&world, point);
+        let fixture = PayoutFixture::new();
+        let block = orphaned_block(&fixture, true);
+        scan(&fixture).await;
+        restore_block(&fixture, block);
+        let mut scanner = killed_at(&fixture, point);
         let mut is_killed = false;
         for _ in 0..10 {
-            is_killed |= survive(scanner.step()).await.is_none();
+            is_killed |= catch_kill(scanner.step()).await.is_none();
         }
         assert!(is_killed, "{point} was never met");
-        scan(&world).await;
-        let entries = world.view(|view| view.journal(JournalQuery::Block(1), 10));
+        scan(&fixture).await;
+        let entries = fixture.view(|view| view.journal(JournalQuery::Block(1), 10));
         let reopened = entries.iter().filter(|entry| entry.kind == EntryKind::BlockReopened);
         assert_eq!(reopened.count(), 1, "{point}");
     }
 }
 
 #[tokio::test]
-async fn whoever_dies_around_a_report_makes_it_once() {
+async fn stray_block_is_reported_once_despite_crash() {
     for point in [PayoutPoint::BeforeReport, PayoutPoint::AfterReport] {
-        let world = World::new();
-        paid(&world, 4_000);
-        let mut scanner = killed_at(&world, point);
+        let fixture = PayoutFixture::new();
+        mine_stable_block(&fixture, 4_000);
+        let mut scanner = killed_at(&fixture, point);
         let mut is_killed = false;
         for _ in 0..10 {
-            is_killed |= survive(scanner.step()).await.is_none();
+            is_killed |= catch_kill(scanner.step()).await.is_none();
         }
         assert!(is_killed, "{point} was never met");
-        scan(&world).await;
-        let counts = counts(&world);
-        assert_eq!((counts.kept, counts.unacknowledged), (1, 1), "{point}");
+        scan(&fixture).await;
+        let counts = counts(&fixture);
+        assert_eq!((counts.total, counts.unacknowledged), (1, 1), "{point}");
     }
 }

@@ -7,38 +7,39 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use crate::XelisPayouts;
-use crate::tests::world::World;
+use crate::tests::harness::PayoutFixture;
 use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutParts;
+use raftpool_payout::PayoutDeps;
 use raftpool_payout::PayoutService;
 
 /// Starts an endpoint that responds to every request with 401, and returns its URL.
-async fn refusing_wallet() -> String {
+async fn unauthorized_wallet() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
             let mut request = [0; 4_096];
             let _ = stream.read(&mut request).await;
-            let refusal =
+            let response =
                 b"HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";
-            let _ = stream.write_all(refusal).await;
+            let _ = stream.write_all(response).await;
         }
     });
     url
 }
 
 #[tokio::test]
-async fn a_wallet_that_refuses_is_an_alarm_from_the_start_and_on_every_node() {
-    let world = World::new();
-    let leadership = world.ledger.leadership();
-    world.ledger.set_leadership(Leadership { leader_id: Some(2), ..leadership });
-    let url = refusing_wallet().await;
+async fn wallet_auth_failure_raises_alarm_at_startup_on_follower() {
+    let fixture = PayoutFixture::new();
+    let leadership = fixture.ledger.leadership();
+    fixture.ledger.set_leadership(Leadership { leader_id: Some(2), ..leadership });
+    let url = unauthorized_wallet().await;
     let timeout = std::time::Duration::from_secs(20);
     let client = WalletClient::new(&url, "pool", " secret", Network::Mainnet, timeout);
-    let coin = XelisPayouts { wallet: Some(std::sync::Arc::new(client.unwrap())), ..world.coin() };
-    let parts = PayoutParts { coin: coin.into_coin(), ..world.parts(world.ledger.clone(), None) };
-    let service = PayoutService::start(world.config.clone(), parts).unwrap();
+    let coin =
+        XelisPayouts { wallet: Some(std::sync::Arc::new(client.unwrap())), ..fixture.coin() };
+    let deps = PayoutDeps { coin: coin.into_coin(), ..fixture.deps(fixture.ledger.clone(), None) };
+    let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
     let deadline = tokio::time::Instant::now() + timeout;
     let alarm = loop {
         if let Some(alarm) = service.status().alarms.pop() {

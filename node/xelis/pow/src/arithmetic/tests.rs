@@ -6,11 +6,11 @@ fn vectors() -> Value {
     serde_json::from_str(include_str!("../../testdata/xelis-hash-vectors.json")).unwrap()
 }
 
-fn hex_word(value: &Value) -> u64 {
+fn hex_u64(value: &Value) -> u64 {
     u64::from_str_radix(value.as_str().unwrap(), 16).unwrap()
 }
 
-fn decimal_word(value: &Value) -> u64 {
+fn decimal_u64(value: &Value) -> u64 {
     value.as_str().unwrap().parse().unwrap()
 }
 
@@ -18,21 +18,21 @@ fn decimal_word(value: &Value) -> u64 {
 fn version_3_root_matches_the_vectors() {
     let vectors = vectors();
     let checks = vectors["v3_isqrt_checks"]["values"].as_array().unwrap();
-    let mut odd = 0;
+    let mut inexact = 0;
     for check in checks {
-        let number = decimal_word(&check["n"]);
-        assert_eq!(isqrt_v3(number), decimal_word(&check["isqrt"]), "{number}");
-        assert_eq!(number.isqrt(), decimal_word(&check["true_floor_sqrt"]), "{number}");
-        odd += usize::from(isqrt_v3(number) != number.isqrt());
+        let number = decimal_u64(&check["n"]);
+        assert_eq!(isqrt_v3(number), decimal_u64(&check["isqrt"]), "{number}");
+        assert_eq!(number.isqrt(), decimal_u64(&check["true_floor_sqrt"]), "{number}");
+        inexact += usize::from(isqrt_v3(number) != number.isqrt());
     }
-    assert!(odd >= 4, "the vectors hold numbers whose root wraps");
+    assert!(inexact >= 4, "the vectors hold numbers whose root wraps");
 }
 
 #[test]
 fn version_3_indices_match_the_vectors() {
     let vectors = vectors();
     for check in vectors["v3_map_index_checks"].as_array().unwrap() {
-        let index = index_v3(hex_word(&check["x"]));
+        let index = index_v3(hex_u64(&check["x"]));
         assert_eq!(index as u64, check["index"].as_u64().unwrap(), "{check}");
     }
 }
@@ -41,8 +41,8 @@ fn version_3_indices_match_the_vectors() {
 fn version_3_choice_of_halves_matches_the_vectors() {
     let vectors = vectors();
     for check in vectors["v3_murmur_checks"].as_array().unwrap() {
-        let word = hex_word(&check["x"]);
-        assert_eq!(murmur(word), hex_word(&check["murmur"]), "{check}");
+        let word = hex_u64(&check["x"]);
+        assert_eq!(murmur(word), hex_u64(&check["murmur"]), "{check}");
         assert_eq!(picks_second_half(word), check["pick_half_b"].as_bool().unwrap(), "{check}");
     }
 }
@@ -83,7 +83,7 @@ fn power_modulo_matches_repeated_multiplication() {
 }
 
 #[test]
-fn power_modulo_of_zero_is_nothing() {
+fn power_modulo_with_zero_modulus_is_none() {
     for exponent in [0, 1, u64::MAX] {
         assert_eq!(power_modulo(5, exponent, 0), None);
     }

@@ -15,7 +15,7 @@ fn decimal_text_round_trips() {
 }
 
 #[test]
-fn what_is_no_difficulty_is_refused() {
+fn invalid_text_is_rejected() {
     let too_large = format!("{}6", &MAX[..MAX.len() - 1]);
     for text in
         ["", "0", "000", "-1", "+1", "1.0", "1e3", "0x10", "1_000", " 1", "1 ", "١", &too_large]
@@ -43,7 +43,7 @@ fn big_endian_bytes_round_trip() {
 }
 
 #[test]
-fn bytes_that_are_no_difficulty_are_refused() {
+fn invalid_bytes_are_rejected() {
     let too_long = [1; 33];
     for bytes in [&[][..], &[0], &[0; 32], &too_long] {
         assert!(Difficulty::from_be_bytes(bytes).is_err(), "{bytes:?}");
@@ -51,7 +51,7 @@ fn bytes_that_are_no_difficulty_are_refused() {
 }
 
 #[test]
-fn u128_conversion_stops_at_its_limit() {
+fn u128_conversion_fails_on_overflow() {
     assert_eq!(Difficulty::from_u128(u128::MAX).unwrap().to_u128(), Some(u128::MAX));
     assert_eq!(difficulty("340282366920938463463374607431768211456").to_u128(), None);
 }
@@ -85,11 +85,11 @@ fn comparison_is_big_endian_and_includes_the_target() {
 #[test]
 fn achieved_difficulty_is_the_largest_met() {
     let mut hash = [0; 32];
-    assert_eq!(Difficulty::of_hash(&hash), difficulty(MAX));
-    assert_eq!(Difficulty::of_hash(&[0xff; 32]), Difficulty::MIN);
+    assert_eq!(Difficulty::from_hash(&hash), difficulty(MAX));
+    assert_eq!(Difficulty::from_hash(&[0xff; 32]), Difficulty::MIN);
     for seed in 1..200u8 {
         hash[usize::from(seed) % 31] = seed.wrapping_mul(37) | 1;
-        let achieved = Difficulty::of_hash(&hash);
+        let achieved = Difficulty::from_hash(&hash);
         assert!(achieved.target().is_met_by(&hash));
         let harder = Difficulty(achieved.0 + U256::ONE);
         assert!(!harder.target().is_met_by(&hash));

@@ -104,10 +104,10 @@ mod wide {
         }
         // Lane `l` of `rows[g][i]` becomes words 4g to 4g + 3 of block 4l + i.
         let rows: [[__m512i; 4]; 4] = [
-            four_words(&mixed, 0),
-            four_words(&mixed, 4),
-            four_words(&mixed, 8),
-            four_words(&mixed, 12),
+            transpose_words(&mixed, 0),
+            transpose_words(&mixed, 4),
+            transpose_words(&mixed, 8),
+            transpose_words(&mixed, 12),
         ];
         #[allow(clippy::needless_range_loop, reason = "it indexes four rows at once")]
         for i in 0..4 {
@@ -140,7 +140,7 @@ mod wide {
     /// Transposes four vectors of one word each into four vectors with four consecutive words per
     /// lane.
     #[target_feature(enable = "avx512f")]
-    fn four_words(mixed: &[__m512i; 16], first: usize) -> [__m512i; 4] {
+    fn transpose_words(mixed: &[__m512i; 16], first: usize) -> [__m512i; 4] {
         let low_01 = _mm512_unpacklo_epi32(mixed[first], mixed[first + 1]);
         let high_01 = _mm512_unpackhi_epi32(mixed[first], mixed[first + 1]);
         let low_23 = _mm512_unpacklo_epi32(mixed[first + 2], mixed[first + 3]);
@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_key_streams_agree_at_every_length() {
+    fn keystream_matches_portable_at_all_lengths() {
         for length in [0, 1, 63, 64, 65, 1023, 1024, 1025, 109_824, 135_936] {
             let key = std::array::from_fn(|position| (length + 7 * position) as u8);
             let nonce = std::array::from_fn(|position| (length + 11 * position) as u8);

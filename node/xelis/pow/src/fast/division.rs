@@ -8,7 +8,7 @@
 use crate::arithmetic::{isqrt_v3, join};
 
 /// First number whose version 3 root is not the integer square root: (2^32 - 1)^2.
-const ODD_ROOTS_START: u64 = 0xffff_fffe_0000_0001;
+const INEXACT_ROOTS_START: u64 = 0xffff_fffe_0000_0001;
 
 /// Smallest divisor for which the check of an estimated digit is treated as ambiguous.
 ///
@@ -92,17 +92,17 @@ fn quotient_plain(dividend: u128, divisor: u128) -> u64 {
 
 /// Divides with the processor's division instructions.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Instructed;
+pub(crate) struct Hardware;
 
-impl Division for Instructed {
+impl Division for Hardware {
     #[inline(always)]
     fn remainder(high: u64, low: u64, divisor: u64) -> u64 {
-        divide_instructed(high % divisor, low, divisor).1
+        divide_hardware(high % divisor, low, divisor).1
     }
 
     #[inline(always)]
     fn quotient(high: u64, low: u64, divisor: u64) -> u64 {
-        divide_instructed(high % divisor, low, divisor).0
+        divide_hardware(high % divisor, low, divisor).0
     }
 
     #[inline(always)]
@@ -119,7 +119,7 @@ impl Division for Instructed {
 /// Returns the quotient and remainder of `high * 2^64 + low`. Requires `high < divisor`.
 #[cfg(target_arch = "x86_64")]
 #[inline(always)]
-fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
+fn divide_hardware(high: u64, low: u64, divisor: u64) -> (u64, u64) {
     debug_assert!(high < divisor, "the quotient has 64 bits");
     let quotient;
     let remainder;
@@ -141,7 +141,7 @@ fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
 
 #[cfg(not(target_arch = "x86_64"))]
 #[inline(always)]
-fn divide_instructed(high: u64, low: u64, divisor: u64) -> (u64, u64) {
+fn divide_hardware(high: u64, low: u64, divisor: u64) -> (u64, u64) {
     let dividend = join(high, low);
     let divisor = u128::from(divisor);
     ((dividend / divisor) as u64, (dividend % divisor) as u64)
@@ -227,7 +227,7 @@ pub(crate) fn isqrt_v3_fast(number: u64) -> u64 {
     // The rare wrong roots (squares rounded the other way, and zero) take a cold branch, which
     // keeps this check off the critical path.
     let is_root = number.wrapping_sub(root.wrapping_mul(root)) <= 2 * root;
-    if is_root && number < ODD_ROOTS_START { root } else { isqrt_v3_rare(number) }
+    if is_root && number < INEXACT_ROOTS_START { root } else { isqrt_v3_rare(number) }
 }
 
 #[cold]

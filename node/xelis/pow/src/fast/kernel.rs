@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use super::chacha::{keystream, keystream_portable};
-use super::division::{Estimated, Instructed};
+use super::division::{Estimated, Hardware};
 use super::{PadV2, PadV3, v2, v3};
 use crate::scratchpad::Keystream;
 use crate::{PowError, portable};
@@ -30,11 +30,11 @@ impl Kernel {
         stage3_v3: |pad| portable::stage3_v3(pad),
     };
 
-    const INSTRUCTED: Kernel = Kernel {
+    const HARDWARE: Kernel = Kernel {
         name: "division instructions",
         keystream,
-        stage3_v2: v2::stage3::<Instructed>,
-        stage3_v3: v3::stage3::<Instructed>,
+        stage3_v2: v2::stage3::<Hardware>,
+        stage3_v3: v3::stage3::<Hardware>,
     };
 
     const ESTIMATED: Kernel = Kernel {
@@ -46,21 +46,21 @@ impl Kernel {
 
     /// Returns the fastest kernel on this processor. The first call measures it, which takes about
     /// 30 ms.
-    pub(crate) fn quickest() -> Kernel {
-        static QUICKEST: OnceLock<Kernel> = OnceLock::new();
-        *QUICKEST.get_or_init(measure_quickest)
+    pub(crate) fn fastest() -> Kernel {
+        static FASTEST: OnceLock<Kernel> = OnceLock::new();
+        *FASTEST.get_or_init(measure_fastest)
     }
 
     /// Returns the optimized kernels that this processor supports.
     pub(crate) fn available() -> Vec<Kernel> {
-        let mut kernels = vec![Kernel::INSTRUCTED, Kernel::ESTIMATED];
+        let mut kernels = vec![Kernel::HARDWARE, Kernel::ESTIMATED];
         #[cfg(target_arch = "x86_64")]
         kernels.extend(x86::available());
         kernels
     }
 }
 
-fn measure_quickest() -> Kernel {
+fn measure_fastest() -> Kernel {
     let kernels = Kernel::available();
     let mut best = vec![Duration::MAX; kernels.len()];
     let mut pad = vec![[0; 8]; size_of::<PadV3>() / 8].into_boxed_slice();
@@ -79,15 +79,15 @@ fn measure_quickest() -> Kernel {
             *best = start.elapsed().min(*best);
         }
     }
-    let quickest = best.iter().zip(&kernels).min_by_key(|(best, _)| **best);
-    quickest.map_or(Kernel::INSTRUCTED, |(_, kernel)| *kernel)
+    let fastest = best.iter().zip(&kernels).min_by_key(|(best, _)| **best);
+    fastest.map_or(Kernel::HARDWARE, |(_, kernel)| *kernel)
 }
 
 #[cfg(target_arch = "x86_64")]
 mod x86 {
     //! Kernels for optional x86-64 instruction sets.
 
-    use super::super::division::{Division, Estimated, Instructed};
+    use super::super::division::{Division, Estimated, Hardware};
     use super::super::{PadV2, PadV3, v2, v3};
     use super::{Kernel, keystream};
     use crate::PowError;
@@ -154,8 +154,8 @@ mod x86 {
             kernels.push(Kernel {
                 name: "division instructions, BMI2",
                 keystream,
-                stage3_v2: bmi2::stage3_v2::<Instructed>,
-                stage3_v3: bmi2::stage3_v3::<Instructed>,
+                stage3_v2: bmi2::stage3_v2::<Hardware>,
+                stage3_v3: bmi2::stage3_v3::<Hardware>,
             });
             kernels.push(Kernel {
                 name: "estimated division, BMI2",
@@ -168,8 +168,8 @@ mod x86 {
             kernels.push(Kernel {
                 name: "division instructions, AVX-512",
                 keystream,
-                stage3_v2: avx512::stage3_v2::<Instructed>,
-                stage3_v3: avx512::stage3_v3::<Instructed>,
+                stage3_v2: avx512::stage3_v2::<Hardware>,
+                stage3_v3: avx512::stage3_v3::<Hardware>,
             });
             kernels.push(Kernel {
                 name: "estimated division, AVX-512",

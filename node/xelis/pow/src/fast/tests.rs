@@ -4,7 +4,7 @@
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::division::{Estimated, Instructed, isqrt_v3_fast};
+use super::division::{Estimated, Hardware, isqrt_v3_fast};
 use super::*;
 use crate::arithmetic::isqrt_v3;
 use crate::{Algorithm, Hasher, WORK_SIZE, portable};
@@ -17,7 +17,7 @@ fn seeded(seed: u64) -> StdRng {
 }
 
 /// Returns a word biased toward edge cases: powers of two, squares and wrapping roots.
-fn edgy(random: &mut StdRng) -> u64 {
+fn edge_value(random: &mut StdRng) -> u64 {
     let near = random.random_range(0..5u64).wrapping_sub(2);
     match random.random_range(0..10) {
         0 => near,
@@ -37,7 +37,8 @@ fn edgy(random: &mut StdRng) -> u64 {
 
 fn check_division<D: Division>(random: &mut StdRng) {
     for _ in 0..TUPLES {
-        let (high, low, divisor) = (edgy(random), edgy(random), edgy(random).max(1));
+        let (high, low, divisor) =
+            (edge_value(random), edge_value(random), edge_value(random).max(1));
         let wide = u128::from(divisor);
         let context = format!("{high:#x}:{low:#x} by {divisor:#x}");
         let whole = join(high, low);
@@ -62,11 +63,11 @@ fn check_division<D: Division>(random: &mut StdRng) {
 
 fn check_division_of_pairs<D: Division>(random: &mut StdRng) {
     for _ in 0..TUPLES {
-        let divisor = join(edgy(random), edgy(random).max(1));
+        let divisor = join(edge_value(random), edge_value(random).max(1));
         let dividend = match random.random_range(0..3) {
-            0 => divisor.wrapping_mul(u128::from(edgy(random))).wrapping_sub(1),
+            0 => divisor.wrapping_mul(u128::from(edge_value(random))).wrapping_sub(1),
             1 => divisor.wrapping_mul(random.random_range(0..4)),
-            _ => join(edgy(random), edgy(random)),
+            _ => join(edge_value(random), edge_value(random)),
         };
         let context = format!("{dividend:#x} by {divisor:#x}");
         assert_eq!(D::remainder_of_pair(dividend, divisor), dividend % divisor, "{context}");
@@ -81,27 +82,27 @@ fn check_division_of_pairs<D: Division>(random: &mut StdRng) {
 #[test]
 fn divisions_match_the_operators() {
     let random = &mut seeded(1);
-    check_division::<Instructed>(random);
+    check_division::<Hardware>(random);
     check_division::<Estimated>(random);
 }
 
 #[test]
 fn divisions_of_pairs_match_the_operators() {
     let random = &mut seeded(2);
-    check_division_of_pairs::<Instructed>(random);
+    check_division_of_pairs::<Hardware>(random);
     check_division_of_pairs::<Estimated>(random);
 }
 
 #[test]
 fn roots_match_the_definition() {
     let random = &mut seeded(3);
-    let mut odd = 0;
+    let mut inexact = 0;
     for _ in 0..2_000_000 {
-        let number = edgy(random);
+        let number = edge_value(random);
         assert_eq!(isqrt_v3_fast(number), isqrt_v3(number), "{number}");
-        odd += usize::from(isqrt_v3(number) != number.isqrt());
+        inexact += usize::from(isqrt_v3(number) != number.isqrt());
     }
-    assert!(odd > 1000, "only {odd} numbers had a root that wraps");
+    assert!(inexact > 1000, "only {inexact} numbers had a root that wraps");
     for below_end in 0..5000 {
         let number = u64::MAX - below_end;
         assert_eq!(isqrt_v3_fast(number), isqrt_v3(number), "{number}");
@@ -111,11 +112,11 @@ fn roots_match_the_definition() {
 fn check_branches<D: Division>(random: &mut StdRng) {
     for _ in 0..TUPLES / 16 {
         let operands = Operands {
-            a: edgy(random),
-            b: edgy(random),
-            c: edgy(random),
+            a: edge_value(random),
+            b: edge_value(random),
+            c: edge_value(random),
             r: random.random_range(0..2 * V3_HALF_WORDS as u64),
-            result: edgy(random),
+            result: edge_value(random),
             i: random.random_range(0..3),
             j: random.random_range(0..V3_HALF_WORDS as u64),
         };
@@ -137,21 +138,21 @@ fn check_branches<D: Division>(random: &mut StdRng) {
 #[test]
 fn branches_match_the_definition() {
     let random = &mut seeded(4);
-    check_branches::<Instructed>(random);
+    check_branches::<Hardware>(random);
     check_branches::<Estimated>(random);
 }
 
 /// Fills scratchpads with numbers whose roots wrap and other edge values, so that one run hits
 /// cases that occur once in 100,000 random hashes.
 #[test]
-fn stage_3_agrees_on_scratchpads_of_edges() {
+fn stage_3_matches_portable_on_edge_values() {
     let random = &mut seeded(5);
     for round in 0..6 {
         let pad: Vec<Word> = (0..2 * V3_HALF_WORDS)
             .map(|_| match round {
                 0 => 0u64.wrapping_sub(random.random_range(0..1 << 17)),
                 1 => 0xffff_fffe_0000_0001 - random.random_range(0..40_000u64),
-                _ => edgy(random),
+                _ => edge_value(random),
             })
             .map(u64::to_le_bytes)
             .collect();
@@ -171,7 +172,7 @@ fn stage_3_agrees_on_scratchpads_of_edges() {
 }
 
 #[test]
-fn every_kernel_hashes_as_the_portable_code() {
+fn every_kernel_matches_portable_hash() {
     let random = &mut seeded(6);
     let mut portable = Hasher::portable();
     let mut hashers: Vec<Hasher> =

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
-    Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SubmitBlockAnswer,
-    SubmitTransactionAnswer, SyncStatus, Template,
+    Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SubmitBlockResponse,
+    SubmitTransactionResponse, SyncStatus, Template,
 };
 use raftpool_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
@@ -103,46 +103,46 @@ pub(super) fn lost(method: &'static str) -> ChainError {
 }
 
 #[derive(Clone)]
-pub(super) struct State {
+pub(super) struct DaemonState {
     pub(super) height: u64,
     /// Every call fails with an unambiguous error.
     pub(super) is_off: bool,
     /// Whether lookups of blocks and transactions find them.
-    pub(super) knows: bool,
+    pub(super) has_data: bool,
     /// The response to block submissions, or `None` to simulate a lost response.
-    pub(super) block_answer: Option<SubmitBlockAnswer>,
+    pub(super) block_response: Option<SubmitBlockResponse>,
     /// The response to transaction submissions, or `None` to simulate a lost response.
-    pub(super) transaction_answer: Option<SubmitTransactionAnswer>,
+    pub(super) transaction_response: Option<SubmitTransactionResponse>,
 }
 
 /// Call counts by method.
 type Counts = BTreeMap<&'static str, usize>;
 
 pub(super) struct FakeDaemon {
-    pub(super) state: Mutex<State>,
+    pub(super) state: Mutex<DaemonState>,
     /// The method whose calls are blocked, if any.
     held: watch::Sender<Option<&'static str>>,
-    begun: Mutex<Counts>,
+    started: Mutex<Counts>,
     finished: Mutex<Counts>,
 }
 
 impl FakeDaemon {
     pub(super) fn new(height: u64) -> Arc<Self> {
         Arc::new(Self {
-            state: Mutex::new(State {
+            state: Mutex::new(DaemonState {
                 height,
                 is_off: false,
-                knows: true,
-                block_answer: Some(SubmitBlockAnswer::Accepted),
-                transaction_answer: Some(SubmitTransactionAnswer::Accepted),
+                has_data: true,
+                block_response: Some(SubmitBlockResponse::Accepted),
+                transaction_response: Some(SubmitTransactionResponse::Accepted),
             }),
             held: watch::Sender::new(None),
-            begun: Mutex::default(),
+            started: Mutex::default(),
             finished: Mutex::default(),
         })
     }
 
-    pub(super) fn set(&self, change: impl FnOnce(&mut State)) {
+    pub(super) fn set(&self, change: impl FnOnce(&mut DaemonState)) {
         change(&mut self.state.lock());
     }
 
@@ -152,8 +152,8 @@ impl FakeDaemon {
     }
 
     /// Returns the number of calls to `method` that started.
-    pub(super) fn begun(&self, method: &str) -> usize {
-        self.begun.lock().get(method).copied().unwrap_or(0)
+    pub(super) fn started(&self, method: &str) -> usize {
+        self.started.lock().get(method).copied().unwrap_or(0)
     }
 
     /// Returns the number of calls to `method` that were executed.
@@ -164,10 +164,10 @@ impl FakeDaemon {
     fn call<'a, T: Send + 'a>(
         &'a self,
         method: &'static str,
-        run: impl FnOnce(&State) -> Result<T, ChainError> + Send + 'a,
+        run: impl FnOnce(&DaemonState) -> Result<T, ChainError> + Send + 'a,
     ) -> BoxFuture<'a, Result<T, ChainError>> {
         Box::pin(async move {
-            *self.begun.lock().entry(method).or_default() += 1;
+            *self.started.lock().entry(method).or_default() += 1;
             let mut held = self.held.subscribe();
             let _ = held.wait_for(|held| *held != Some(method)).await;
             let state = self.state.lock().clone();
@@ -196,7 +196,7 @@ impl ChainReader for FakeDaemon {
     }
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
-        self.call("block", move |state| Ok(state.knows.then(|| block(hash))))
+        self.call("block", move |state| Ok(state.has_data.then(|| block(hash))))
     }
 }
 
@@ -208,10 +208,10 @@ impl MiningDaemon for FakeDaemon {
     fn submit_block<'a>(
         &'a self,
         _: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         self.call("submit_block", |state| {
-            let answer = state.block_answer.clone();
-            answer.ok_or_else(|| lost("submit_block"))
+            let response = state.block_response.clone();
+            response.ok_or_else(|| lost("submit_block"))
         })
     }
 }
@@ -236,18 +236,18 @@ impl PayoutDaemon for FakeDaemon {
     fn submit_transaction<'a>(
         &'a self,
         _: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         self.call("submit_transaction", |state| {
-            let answer = state.transaction_answer.clone();
-            answer.ok_or_else(|| lost("submit_transaction"))
+            let response = state.transaction_response.clone();
+            response.ok_or_else(|| lost("submit_transaction"))
         })
     }
 
     fn execution(&self, _: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
-        self.call("execution", |state| Ok(state.knows.then(execution)))
+        self.call("execution", |state| Ok(state.has_data.then(execution)))
     }
 
     fn is_pending(&self, _: Hash) -> BoxFuture<'_, Result<bool, ChainError>> {
-        self.call("is_pending", |state| Ok(state.knows))
+        self.call("is_pending", |state| Ok(state.has_data))
     }
 }

@@ -20,41 +20,41 @@ use crate::command::ledger::replay::replay;
 
 const SATURDAY: u64 = 20_834;
 
-struct Books {
+struct Fixture {
     cluster: MemoryCluster,
     day: u64,
     rounds: u8,
 }
 
-impl Books {
+impl Fixture {
     /// Creates a ledger with more active miners than one step can credit. `m1` is referred, and
     /// `idle` receives the commission.
     fn new() -> Self {
         let (cluster, day, rounds) = (MemoryCluster::new(), SATURDAY, 0);
-        let mut books = Self { cluster, day, rounds };
-        books.apply(change_settings(sample_settings()));
-        books.apply(finalize_version(1));
-        books.apply(move_funds(Account::Deposits, Account::Reserve, 1 << 50));
-        books.rule(Some(2_500));
-        books.apply(credit_shares(1, vec![share("idle", 1, Scheme::Solo)]));
-        books.work();
-        books.apply(register_user(7, "farm", "session"));
-        books.apply(follow_address("session", "idle"));
+        let mut fixture = Self { cluster, day, rounds };
+        fixture.apply(change_settings(sample_settings()));
+        fixture.apply(finalize_version(1));
+        fixture.apply(move_funds(Account::Deposits, Account::Reserve, 1 << 50));
+        fixture.set_rules(Some(2_500));
+        fixture.apply(credit_shares(1, vec![share("idle", 1, Scheme::Solo)]));
+        fixture.work();
+        fixture.apply(register_user(7, "farm", "session"));
+        fixture.apply(follow_address("session", "idle"));
         let (code, payee) = ("abcdefgh".into(), "idle".into());
-        books.apply(as_user("session", Change::SetReferrer(SetReferrer { code, payee })));
-        books.apply(Body::OpenOwnerSession(OpenOwnerSession {
+        fixture.apply(as_user("session", Change::SetReferrer(SetReferrer { code, payee })));
+        fixture.apply(Body::OpenOwnerSession(OpenOwnerSession {
             miner: "m1".into(),
             session_hash: vec![1; 32],
             challenge: vec![2; 16],
             expires_at_ms: start_ms(day) + 60_000,
         }));
-        books.apply(Body::ChangeByOwner(ChangeByOwner {
+        fixture.apply(Body::ChangeByOwner(ChangeByOwner {
             miner: "m1".into(),
             session_hash: vec![1; 32],
             referral_code: "abcdefgh".into(),
             ..ChangeByOwner::default()
         }));
-        books
+        fixture
     }
 
     #[track_caller]
@@ -64,7 +64,7 @@ impl Books {
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
 
-    fn rule(&self, rebate_bps: Option<u32>) {
+    fn set_rules(&self, rebate_bps: Option<u32>) {
         let rules = rebate_bps.map(|rebate_bps| Incentives {
             tiers: vec![FeeTier { hashrate_min: 1, days_min: 1, rebate_bps }],
             address_rebates_bps: [("m2".into(), 3_000)].into(),
@@ -122,42 +122,42 @@ fn problems(rows: &[Value]) -> String {
 }
 
 #[test]
-fn an_export_replays_after_every_step_of_runs_that_are_late_slow_or_overtaken_by_new_rules() {
-    let mut books = Books::new();
-    let mut was_amid_a_bonus = false;
+fn export_replays_at_every_step_despite_delays_and_rule_changes() {
+    let mut fixture = Fixture::new();
+    let mut saw_unfinished_bonus = false;
     // For each run: the days until it starts, the days that it stalls after its first step, and the
     // rebate of the rules that are then set.
     let runs =
         [(1, 0, Some(9_000)), (3, 0, Some(100)), (1, 2, Some(100)), (1, 0, None), (1, 0, None)];
     for (late, slow, rebate_bps) in runs {
-        books.day += late;
-        books.work();
-        assert!(books.step());
-        books.day += slow;
-        books.work();
-        books.rule(rebate_bps);
-        while books.step() {
-            let rows = books.rows();
-            assert_eq!(problems(&rows), "", "day {}", books.day);
-            was_amid_a_bonus |= rows.iter().any(|row| row["is_done"] == false);
+        fixture.day += late;
+        fixture.work();
+        assert!(fixture.step());
+        fixture.day += slow;
+        fixture.work();
+        fixture.set_rules(rebate_bps);
+        while fixture.step() {
+            let rows = fixture.rows();
+            assert_eq!(problems(&rows), "", "day {}", fixture.day);
+            saw_unfinished_bonus |= rows.iter().any(|row| row["is_done"] == false);
         }
     }
-    assert!(was_amid_a_bonus);
+    assert!(saw_unfinished_bonus);
 }
 
 #[test]
-fn a_figure_that_a_credit_or_a_bonus_did_not_come_from_is_found() {
-    let mut books = Books::new();
-    books.day += 2;
-    while books.step() {}
-    let rows = books.rows();
+fn corrupted_credit_or_bonus_input_is_detected() {
+    let mut fixture = Fixture::new();
+    fixture.day += 2;
+    while fixture.step() {}
+    let rows = fixture.rows();
     assert_eq!(problems(&rows), "");
-    let place = |row: &str| {
-        let is_it = |each: &Value| each["miner"].is_null() || each["miner"] == "m1";
+    let position_of = |row: &str| {
+        let is_match = |each: &Value| each["miner"].is_null() || each["miner"] == "m1";
         let mut all = rows.iter();
-        all.position(|each| each["row"] == row && is_it(each)).unwrap()
+        all.position(|each| each["row"] == row && is_match(each)).unwrap()
     };
-    for (row, field, by, what) in [
+    for (row, field, by, expected) in [
         ("line", "/fee_atomic", 1, "fee is"),
         ("rules", "/tiers/0/hashrate_min", 1, "not match the rules"),
         ("rules", "/tiers/0/days_min", 1, "not match the rules"),
@@ -176,18 +176,18 @@ fn a_figure_that_a_credit_or_a_bonus_did_not_come_from_is_found() {
         ("bonus", "/paid_atomic", 1, "amount paid is"),
         ("bonus_part", "/work", 1, "shared_work is"),
     ] {
-        let mut spoilt = rows.clone();
-        let value = spoilt[place(row)].pointer_mut(field).unwrap();
+        let mut corrupted = rows.clone();
+        let value = corrupted[position_of(row)].pointer_mut(field).unwrap();
         *value = match value.as_str() {
             Some(text) => json!((text.parse::<u64>().unwrap() + by).to_string()),
             None => json!(value.as_u64().unwrap() + by),
         };
-        let found = problems(&spoilt);
-        assert!(found.contains(what), "{row}{field}: {found}");
+        let found = problems(&corrupted);
+        assert!(found.contains(expected), "{row}{field}: {found}");
     }
     for row in ["rules", "credit", "bonus", "bonus_part"] {
-        let mut spoilt = rows.clone();
-        spoilt.remove(place(row));
-        assert!(problems(&spoilt).contains("m1, day"), "without {row}");
+        let mut corrupted = rows.clone();
+        corrupted.remove(position_of(row));
+        assert!(problems(&corrupted).contains("m1, day"), "without {row}");
     }
 }

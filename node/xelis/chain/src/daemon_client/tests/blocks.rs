@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{TIMEOUT, answering, hash, in_other_words, replay};
-use crate::testing::{Exchange, Reply, assert_says, exchange, recorded, refused_url};
+use super::{TIMEOUT, hash, replay, responding_with, with_generic_errors};
+use crate::testing::{Exchange, Reply, assert_contains, exchange, recorded, unreachable_url};
 use crate::{ChainError, ChainReader, DaemonClient, Hash, Network, PayoutDaemon};
 
 #[tokio::test]
@@ -16,12 +16,15 @@ async fn every_recorded_block_is_read_ordered_or_not() -> anyhow::Result<()> {
         let result = &recorded.response["result"];
         let list = result.as_array().cloned().unwrap_or_else(|| vec![result.clone()]);
         for block in list.iter().filter(|block| block["block_type"].is_string()) {
-            let answer = json!({"result": block});
+            let response = json!({"result": block});
             let (_endpoint, client) =
-                replay(&[&Exchange::made_up("get_block_by_hash", answer)]).await;
-            let asked = hash(block["hash"].as_str().unwrap_or_default());
-            let read = client.block(asked).await?.expect("it is there");
-            assert_eq!((read.hash, read.height), (asked, block["height"].as_u64().unwrap_or(0)));
+                replay(&[&Exchange::synthetic("get_block_by_hash", response)]).await;
+            let requested = hash(block["hash"].as_str().unwrap_or_default());
+            let read = client.block(requested).await?.expect("it is there");
+            assert_eq!(
+                (read.hash, read.height),
+                (requested, block["height"].as_u64().unwrap_or(0))
+            );
             assert_eq!(read.miner, block["miner"]);
             assert_eq!(read.timestamp_ms, block["timestamp"]);
             assert_eq!(read.ordered.is_some(), block["block_type"] != "Orphaned");
@@ -46,8 +49,8 @@ async fn only_the_unknown_block_is_none() -> anyhow::Result<()> {
     let top = exchange("daemon", "get_block_by_hash", "");
     let mut info = exchange("daemon", "get_info", "");
     info.response["result"]["top_block_hash"] = top.response["result"]["hash"].clone();
-    for answer in [unknown.response.clone(), in_other_words(&unknown.response)] {
-        let unknown = Exchange { response: answer, ..unknown.clone() };
+    for response in [unknown.response.clone(), with_generic_errors(&unknown.response)] {
+        let unknown = Exchange { response, ..unknown.clone() };
         let (_endpoint, client) = replay(&[&unknown, &info, &top]).await;
         assert_eq!(client.block(Hash([0; 32])).await?, None);
         // The top block is not found either, so the daemon rejects the request format rather than
@@ -71,30 +74,30 @@ async fn only_the_unknown_block_is_none() -> anyhow::Result<()> {
         Reply::Raw(404, b"not found".to_vec()),
         Reply::result(Value::Null),
     ] {
-        let (_endpoint, client) = answering(reply).await;
+        let (_endpoint, client) = responding_with(reply).await;
         assert!(client.block(Hash([0; 32])).await.is_err());
     }
-    let gone = DaemonClient::new(&refused_url(), Network::Devnet, TIMEOUT)?;
-    assert!(gone.block(Hash([0; 32])).await.is_err());
+    let unreachable = DaemonClient::new(&unreachable_url(), Network::Devnet, TIMEOUT)?;
+    assert!(unreachable.block(Hash([0; 32])).await.is_err());
     Ok(())
 }
 
 #[tokio::test]
-async fn blocks_that_contradict_themselves_are_refused() {
+async fn inconsistent_blocks_are_rejected() {
     let recorded = exchange("daemon", "get_block_by_hash", "").response["result"].clone();
-    let asked = hash(recorded["hash"].as_str().unwrap_or_default());
+    let requested = hash(recorded["hash"].as_str().unwrap_or_default());
     let mut half = recorded.clone();
     half["topoheight"] = Value::Null;
     let mut orphaned = recorded.clone();
     orphaned["block_type"] = json!("Orphaned");
-    for (answer, asked, problem) in [
-        (half, asked, "some fields of an ordered block are missing"),
-        (orphaned, asked, "both orphaned and ordered"),
+    for (response, requested, problem) in [
+        (half, requested, "some fields of an ordered block are missing"),
+        (orphaned, requested, "both orphaned and ordered"),
         (recorded, Hash([1; 32]), "received block"),
     ] {
-        let (_endpoint, client) = answering(Reply::result(answer)).await;
-        let error = client.block(asked).await.expect_err(problem);
-        assert_says(&error, problem);
+        let (_endpoint, client) = responding_with(Reply::result(response)).await;
+        let error = client.block(requested).await.expect_err(problem);
+        assert_contains(&error, problem);
     }
 }
 
@@ -103,15 +106,15 @@ async fn recorded_blocks_of_a_range_are_read_in_order() -> anyhow::Result<()> {
     let recorded = exchange("daemon", "get_blocks_range_by_topoheight", "");
     let (endpoint, client) = replay(&[&recorded]).await;
     let blocks = client.ordered_blocks(0, 3).await?;
-    let shown = &recorded.response["result"];
+    let expected = &recorded.response["result"];
     for (topoheight, block) in blocks.iter().enumerate() {
-        let (shown, ordered) = (&shown[topoheight], block.ordered.expect("ordered"));
-        assert_eq!(shown["hash"], block.hash.to_string());
-        assert_eq!(shown["height"], block.height);
-        assert_eq!(shown["miner"], block.miner);
-        assert_eq!(shown["topoheight"], ordered.topoheight);
-        assert_eq!(shown["miner_reward"], ordered.miner_reward_atomic);
-        assert_eq!(shown["total_fees"], ordered.total_fees_atomic);
+        let (expected, ordered) = (&expected[topoheight], block.ordered.expect("ordered"));
+        assert_eq!(expected["hash"], block.hash.to_string());
+        assert_eq!(expected["height"], block.height);
+        assert_eq!(expected["miner"], block.miner);
+        assert_eq!(expected["topoheight"], ordered.topoheight);
+        assert_eq!(expected["miner_reward"], ordered.miner_reward_atomic);
+        assert_eq!(expected["total_fees"], ordered.total_fees_atomic);
     }
     assert_eq!(blocks.len(), 4);
     assert_eq!(endpoint.requests()[0]["params"], recorded.request["params"]);
@@ -119,7 +122,7 @@ async fn recorded_blocks_of_a_range_are_read_in_order() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_range_with_other_blocks_than_those_asked_for_is_refused() {
+async fn range_with_unexpected_blocks_is_rejected() {
     let good = exchange("daemon", "get_blocks_range_by_topoheight", "").response["result"].clone();
     let (mut swapped, mut unordered, mut short) = (good.clone(), good.clone(), good.clone());
     swapped.as_array_mut().expect("a list").swap(1, 2);
@@ -127,17 +130,17 @@ async fn a_range_with_other_blocks_than_those_asked_for_is_refused() {
         unordered[3].as_object_mut().expect("a block").remove(field);
     }
     short.as_array_mut().expect("a list").pop();
-    for (answer, problem) in [
+    for (response, problem) in [
         (swapped, "is not ordered at topoheight 1"),
         (unordered, "is not ordered at topoheight 3"),
         (short, "3 blocks from 0 to 3"),
     ] {
-        let (_endpoint, client) = answering(Reply::result(answer)).await;
+        let (_endpoint, client) = responding_with(Reply::result(response)).await;
         let error = client.ordered_blocks(0, 3).await.expect_err(problem);
-        assert_says(&error, problem);
+        assert_contains(&error, problem);
     }
-    let refused = exchange("daemon", "get_blocks_range_by_height", "range too large");
-    let (_endpoint, client) = answering(refused.reply()).await;
+    let rejection = exchange("daemon", "get_blocks_range_by_height", "range too large");
+    let (_endpoint, client) = responding_with(rejection.reply()).await;
     let error = client.ordered_blocks(0, 99).await.expect_err("too many");
     assert!(matches!(error, ChainError::Rpc { .. }), "{error}");
 }

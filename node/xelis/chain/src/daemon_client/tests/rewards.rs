@@ -5,12 +5,11 @@ use std::time::Duration;
 use super::replay;
 use crate::daemon_client::DaemonClient;
 use crate::testing::clock::hide_stalls;
-use crate::testing::{FakeEndpoint, Reply, exchange, pool, soon};
+use crate::testing::{FakeEndpoint, Reply, exchange, pool, with_timeout};
 use crate::{ChainReader, MiningDaemon, Network};
 
 #[tokio::test]
-async fn a_template_carries_the_reward_its_daemon_says_and_zero_when_it_does_not()
--> anyhow::Result<()> {
+async fn template_has_the_reported_reward_or_zero() -> anyhow::Result<()> {
     hide_stalls();
     let template = exchange("daemon", "get_block_template", "");
     let info = exchange("daemon", "get_info", "");
@@ -32,8 +31,7 @@ async fn a_template_carries_the_reward_its_daemon_says_and_zero_when_it_does_not
 }
 
 #[tokio::test]
-async fn a_daemon_that_keeps_its_reward_to_itself_keeps_no_template_waiting() -> anyhow::Result<()>
-{
+async fn hanging_reward_request_does_not_block_the_template() -> anyhow::Result<()> {
     let template = exchange("daemon", "get_block_template", "").reply();
     let endpoint = FakeEndpoint::start(move |request| match request["method"].as_str() {
         Some("get_block_template") => template.clone(),
@@ -42,7 +40,7 @@ async fn a_daemon_that_keeps_its_reward_to_itself_keeps_no_template_waiting() ->
     .await;
     // The request's own timeout cannot end the wait within this test.
     let client = DaemonClient::new(&endpoint.url, Network::Devnet, Duration::from_secs(3600))?;
-    let template = soon("the template", client.template(&pool())).await?;
+    let template = with_timeout("the template", client.template(&pool())).await?;
     assert_eq!(template.miner_reward_atomic, 0);
     Ok(())
 }

@@ -3,8 +3,8 @@
 
 use serde_json::{Value, json};
 
-use super::{answering, client, hash, replay};
-use crate::daemon::{Execution, SubmitTransactionAnswer};
+use super::{client, hash, replay, responding_with};
+use crate::daemon::{Execution, SubmitTransactionResponse};
 use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, exchange, exchanges_in, recorded_calls};
 use crate::{ChainError, DaemonClient, Hash, PayoutDaemon};
 
@@ -16,56 +16,56 @@ fn after_1_23(method: &str, note: &str) -> Exchange {
 }
 
 /// Replaces the kind and message of an error response with uninformative ones.
-pub(super) fn in_other_words(answer: &Value) -> Value {
-    let mut answer = answer.clone();
-    if answer["error"].is_object() {
-        answer["error"]["kind"] = json!("UNSPECIFIED");
-        answer["error"]["message"] = json!("Computer says no");
+pub(super) fn with_generic_errors(response: &Value) -> Value {
+    let mut response = response.clone();
+    if response["error"].is_object() {
+        response["error"]["kind"] = json!("UNSPECIFIED");
+        response["error"]["message"] = json!("Computer says no");
     }
-    answer
+    response
 }
 
 /// A daemon's responses about one transaction, by method.
 #[derive(Clone)]
-struct Answers {
+struct Responses {
     executor: Value,
     transactions: Value,
     pending: Value,
     submit: Value,
 }
 
-impl Answers {
+impl Responses {
     /// Returns the responses of version 1.23 that were recorded with these notes.
     fn recorded(executor: &str, transaction: &str, pending: &str) -> (Hash, Self) {
         let transaction = exchange("daemon", "get_transaction", transaction);
         let known = transaction.response.get("result");
-        let answers = Self {
+        let responses = Self {
             executor: exchange("daemon", "get_transaction_executor", executor).response,
             transactions: json!({"result": [known]}),
             pending: exchange("daemon", "get_mempool_cache", pending).response,
             submit: json!({"result": true}),
         };
-        (hash(&transaction.param("hash")), answers)
+        (hash(&transaction.param("hash")), responses)
     }
 
-    fn in_other_words(&self) -> Self {
+    fn with_generic_errors(&self) -> Self {
         Self {
-            executor: in_other_words(&self.executor),
-            transactions: in_other_words(&self.transactions),
-            pending: in_other_words(&self.pending),
-            submit: in_other_words(&self.submit),
+            executor: with_generic_errors(&self.executor),
+            transactions: with_generic_errors(&self.transactions),
+            pending: with_generic_errors(&self.pending),
+            submit: with_generic_errors(&self.submit),
         }
     }
 
     async fn serve(&self) -> (FakeEndpoint, DaemonClient) {
-        let answers = self.clone();
+        let responses = self.clone();
         let block = exchange("daemon", "get_block_by_hash", "").response;
         let endpoint = FakeEndpoint::start(move |request| {
-            let answer = match request["method"].as_str().unwrap_or_default() {
-                "get_transaction_executor" => &answers.executor,
-                "get_transactions" => &answers.transactions,
-                "get_mempool_cache" => &answers.pending,
-                "submit_transaction" => &answers.submit,
+            let response = match request["method"].as_str().unwrap_or_default() {
+                "get_transaction_executor" => &responses.executor,
+                "get_transactions" => &responses.transactions,
+                "get_mempool_cache" => &responses.pending,
+                "submit_transaction" => &responses.submit,
                 "get_block_by_hash" => {
                     let mut block = block.clone();
                     block["result"]["hash"] = request["params"]["hash"].clone();
@@ -73,7 +73,7 @@ impl Answers {
                 }
                 other => return Reply::error(-32601, "METHOD_NOT_FOUND", other),
             };
-            Reply::Rpc(answer.clone())
+            Reply::Rpc(response.clone())
         })
         .await;
         let client = client(&endpoint);
@@ -97,16 +97,16 @@ const STATES: [(&str, &str, &str, bool, bool); 5] = [
 ];
 
 #[tokio::test]
-async fn every_recorded_state_is_known_whatever_the_daemon_says_about_it() -> anyhow::Result<()> {
+async fn recorded_states_are_detected_regardless_of_error_text() -> anyhow::Result<()> {
     for (executor, transaction, pending, is_executed, is_pending) in STATES {
-        let (tx, answers) = Answers::recorded(executor, transaction, pending);
-        for answers in [answers.in_other_words(), answers] {
-            let (_endpoint, client) = answers.serve().await;
+        let (tx, responses) = Responses::recorded(executor, transaction, pending);
+        for responses in [responses.with_generic_errors(), responses] {
+            let (_endpoint, client) = responses.serve().await;
             let execution = client.execution(tx).await?;
             assert_eq!(execution.is_some(), is_executed, "{transaction}");
             assert_eq!(client.is_pending(tx).await?, is_pending, "{transaction}");
             if let Some(execution) = execution {
-                let result = &answers.executor["result"];
+                let result = &responses.executor["result"];
                 assert_eq!(execution.topoheight, result["block_topoheight"]);
                 assert_eq!(execution.block_hash.to_string(), result["block_hash"]);
             }
@@ -116,18 +116,18 @@ async fn every_recorded_state_is_known_whatever_the_daemon_says_about_it() -> an
 }
 
 #[tokio::test]
-async fn the_releases_after_1_23_are_understood() -> anyhow::Result<()> {
-    let refused = after_1_23("get_transaction_executor", "unknown transaction");
+async fn releases_after_1_23_are_supported() -> anyhow::Result<()> {
+    let rejection = after_1_23("get_transaction_executor", "unknown transaction");
     let unknown = after_1_23("get_transactions", "unknown transaction: null");
-    let tx = hash(&refused.param("hash"));
-    let (_endpoint, client) = replay(&[&refused, &unknown, &unknown]).await;
+    let tx = hash(&rejection.param("hash"));
+    let (_endpoint, client) = replay(&[&rejection, &unknown, &unknown]).await;
     assert_eq!(client.execution(tx).await?, None);
     assert!(!client.is_pending(tx).await?);
 
-    let refused = after_1_23("get_transaction_executor", "pending, not executed");
+    let rejection = after_1_23("get_transaction_executor", "pending, not executed");
     let known = after_1_23("get_transactions", "pending, not executed");
-    let tx = hash(&refused.param("hash"));
-    let (endpoint, client) = replay(&[&refused, &known, &known]).await;
+    let tx = hash(&rejection.param("hash"));
+    let (endpoint, client) = replay(&[&rejection, &known, &known]).await;
     assert_eq!(client.execution(tx).await?, None);
     assert!(client.is_pending(tx).await?);
     assert_eq!(endpoint.requests()[1]["params"], known.request["params"]);
@@ -137,8 +137,8 @@ async fn the_releases_after_1_23_are_understood() -> anyhow::Result<()> {
     let execution = client.execution(hash(&executed.param("hash"))).await?;
     assert_eq!(execution.map(|execution| execution.topoheight), Some(1383));
     for (note, expected) in [
-        ("sent", SubmitTransactionAnswer::Accepted),
-        ("sent again", SubmitTransactionAnswer::AlreadyPending),
+        ("sent", SubmitTransactionResponse::Accepted),
+        ("sent again", SubmitTransactionResponse::AlreadyPending),
     ] {
         let sent = after_1_23("submit_transaction", note);
         let (_endpoint, client) = replay(&[&sent]).await;
@@ -151,16 +151,16 @@ async fn the_releases_after_1_23_are_understood() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn an_execution_is_found_also_when_only_the_transaction_tells_of_it() -> anyhow::Result<()> {
+async fn execution_lookup_falls_back_to_the_transaction() -> anyhow::Result<()> {
     let mut known = after_1_23("get_transactions", "an executed one and an unknown one");
     let executed = known.response["result"][0].clone();
     known.response["result"] = json!([executed]);
     let (tx, executor) = (&executed["hash"], &executed["executed_in_block"]);
     let tx = hash(tx.as_str().unwrap_or_default());
-    let refused = after_1_23("get_transaction_executor", "unknown transaction");
+    let rejection = after_1_23("get_transaction_executor", "unknown transaction");
     let mut block = exchange("daemon", "get_block_by_hash", "");
     block.response["result"]["hash"] = executor.clone();
-    let (_endpoint, client) = replay(&[&refused, &known, &block]).await;
+    let (_endpoint, client) = replay(&[&rejection, &known, &block]).await;
     let expected = Execution {
         block_hash: hash(executor.as_str().unwrap_or_default()),
         topoheight: block.response["result"]["topoheight"].as_u64().unwrap_or(0),
@@ -171,16 +171,16 @@ async fn an_execution_is_found_also_when_only_the_transaction_tells_of_it() -> a
     for field in ["topoheight", "miner_reward", "total_fees"] {
         block.response["result"][field] = Value::Null;
     }
-    let (_endpoint, client) = replay(&[&refused, &known, &block]).await;
+    let (_endpoint, client) = replay(&[&rejection, &known, &block]).await;
     assert_eq!(client.execution(tx).await?, None);
     // The response is for a different transaction than the requested one.
-    let (_endpoint, client) = replay(&[&refused, &known]).await;
+    let (_endpoint, client) = replay(&[&rejection, &known]).await;
     assert!(client.execution(Hash([1; 32])).await.is_err());
     Ok(())
 }
 
 #[tokio::test]
-async fn a_daemon_that_fails_says_nothing_about_a_transaction() {
+async fn daemon_failure_on_transaction_lookup_is_an_error() {
     for reply in [
         Reply::error(-32004, "POISON_ERROR", "Poison Error: lock"),
         Reply::error(-32004, "DATABASE_ERROR", "Unexpected error on database"),
@@ -190,29 +190,29 @@ async fn a_daemon_that_fails_says_nothing_about_a_transaction() {
         Reply::result(json!([])),
         Reply::result(json!([null, null])),
     ] {
-        let (_endpoint, client) = answering(reply).await;
+        let (_endpoint, client) = responding_with(reply).await;
         assert!(client.execution(Hash([1; 32])).await.is_err());
         assert!(client.is_pending(Hash([1; 32])).await.is_err());
     }
 }
 
 #[tokio::test]
-async fn a_transaction_of_an_orphaned_block_that_waits_again_is_pending() -> anyhow::Result<()> {
-    let (tx, mut answers) = Answers::recorded(REWOUND, REWOUND, "one pending");
-    answers.pending["result"]["txs"] = json!([Hash([1; 32]), tx]);
-    let (endpoint, client) = answers.serve().await;
+async fn requeued_transaction_of_an_orphaned_block_is_pending() -> anyhow::Result<()> {
+    let (tx, mut responses) = Responses::recorded(REWOUND, REWOUND, "one pending");
+    responses.pending["result"]["txs"] = json!([Hash([1; 32]), tx]);
+    let (endpoint, client) = responses.serve().await;
     assert!(client.is_pending(tx).await?);
     assert_eq!(endpoint.requests()[1]["params"], json!({"address": POOL}));
     Ok(())
 }
 
 #[tokio::test]
-async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Result<()> {
+async fn recorded_transaction_submissions_are_classified() -> anyhow::Result<()> {
     let mut seen = std::collections::BTreeMap::new();
     for recorded in recorded_calls("submit_transaction") {
         let (endpoint, client) = replay(&[&recorded]).await;
         let bytes = hex::decode(recorded.param("data"))?;
-        let answer = client.submit_transaction(&bytes).await?;
+        let response = client.submit_transaction(&bytes).await?;
         let sent = &endpoint.requests()[0]["params"]["data"];
         assert_eq!(*sent, json!(recorded.param("data")));
         let error = recorded.response["error"]["kind"].as_str().unwrap_or("none");
@@ -225,7 +225,7 @@ async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Res
             "INVALID_TX_FEE" | "INVALID_SIGNATURE" | "INVALID_PARAMS" => "Refused",
             other => panic!("unexpected kind {other}"),
         };
-        let name = format!("{answer:?}");
+        let name = format!("{response:?}");
         assert!(name.starts_with(expected), "{error}: {name}");
         *seen.entry(expected).or_insert(0) += 1;
     }
@@ -234,7 +234,7 @@ async fn every_recorded_transaction_submission_gets_its_meaning() -> anyhow::Res
 }
 
 #[tokio::test]
-async fn what_a_refusal_does_not_say_is_read_from_the_chain() -> anyhow::Result<()> {
+async fn unspecified_rejection_is_classified_from_chain_state() -> anyhow::Result<()> {
     // A complete transaction of the pool, so that its hash and account are real.
     let sent = after_1_23("submit_transaction", "sent");
     let bytes = hex::decode(sent.param("data"))?;
@@ -253,35 +253,36 @@ async fn what_a_refusal_does_not_say_is_read_from_the_chain() -> anyhow::Result<
         (&not_executed, &failure, &none_pending, "TryLater"),
         (&not_executed, &unknown, &failure, "TryLater"),
     ] {
-        let refused = after_1_23("submit_transaction", "sent again").response;
-        let answers = Answers {
+        let rejection = after_1_23("submit_transaction", "sent again").response;
+        let responses = Responses {
             executor: executor.clone(),
             transactions: transactions.clone(),
             pending: pending.clone(),
-            submit: refused,
+            submit: rejection,
         };
-        let (endpoint, client) = answers.in_other_words().serve().await;
-        let answer = format!("{:?}", client.submit_transaction(&bytes).await?);
-        assert!(answer.starts_with(expected), "{expected}: {answer}");
+        let (endpoint, client) = responses.with_generic_errors().serve().await;
+        let response = format!("{:?}", client.submit_transaction(&bytes).await?);
+        assert!(response.starts_with(expected), "{expected}: {response}");
         if expected == "Refused" {
             let account = after_1_23("get_mempool_cache", "nothing pending");
-            let asked = endpoint.requests().pop().unwrap_or_default();
-            assert_eq!(asked["params"], account.request["params"]);
+            let request = endpoint.requests().pop().unwrap_or_default();
+            assert_eq!(request["params"], account.request["params"]);
         }
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_failure_to_take_a_transaction_is_no_judgement_about_it() {
+async fn daemon_failure_on_transaction_submission_is_an_error() {
     for (code, kind) in [
         (-32603, "INTERNAL_ERROR"),
         (-32001, "INVALID_CONTEXT"),
         (-32601, "METHOD_NOT_FOUND"),
         (-32004, "DATABASE_ERROR"),
     ] {
-        let (_endpoint, client) = answering(Reply::error(code, kind, "nonce already used")).await;
-        let answer: Result<_, ChainError> = client.submit_transaction(&[1]).await;
-        assert!(answer.is_err(), "{kind}: {answer:?}");
+        let (_endpoint, client) =
+            responding_with(Reply::error(code, kind, "nonce already used")).await;
+        let response: Result<_, ChainError> = client.submit_transaction(&[1]).await;
+        assert!(response.is_err(), "{kind}: {response:?}");
     }
 }

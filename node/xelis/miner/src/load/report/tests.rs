@@ -12,7 +12,7 @@ fn report(fill: impl FnOnce(&mut Tally)) -> LoadReport {
     fill(&mut tally);
     let delay = Quantiles { count: 4, p99_ms: 7.0, max_ms: 9.0, ..Quantiles::default() };
     let job = |number, miners| JobReport { pool: "127.0.0.1:1".into(), number, miners, delay };
-    LoadReport::new(Measured {
+    LoadReport::new(Measurements {
         config: &config,
         tally,
         jobs: vec![job(2, 1), job(3, 4)],
@@ -20,34 +20,34 @@ fn report(fill: impl FnOnce(&mut Tally)) -> LoadReport {
         measured: Duration::from_secs(2),
         connected: 4,
         connected_at_end: 3,
-        costs: [Cost::default(); 3],
+        costs: [ResourceUsage::default(); 3],
         cores: 2,
     })
 }
 
-fn refused(code: i64) -> Verdict {
-    Verdict::Refused { code: Some(code), words: "no".into() }
+fn rejected(code: i64) -> ShareResult {
+    ShareResult::Rejected { code: Some(code), message: "no".into() }
 }
 
 #[test]
-fn an_answer_counts_as_expected_only_if_its_kind_should_get_it() {
+fn response_is_expected_only_if_it_matches_share_kind() {
     let took = Duration::from_millis(5);
     let report = report(|tally| {
-        for (kind, verdict) in [
-            (Kind::Valid, Verdict::Accepted),
-            (Kind::Valid, refused(21)),
-            (Kind::Stale, refused(21)),
-            (Kind::Stale, refused(22)),
-            (Kind::Low, Verdict::Accepted),
-            (Kind::Low, refused(23)),
+        for (kind, result) in [
+            (ShareKind::Valid, ShareResult::Accepted),
+            (ShareKind::Valid, rejected(21)),
+            (ShareKind::Stale, rejected(21)),
+            (ShareKind::Stale, rejected(22)),
+            (ShareKind::Low, ShareResult::Accepted),
+            (ShareKind::Low, rejected(23)),
         ] {
             *tally.sent.entry(kind).or_default() += 1;
-            tally.answered(kind, verdict, took);
+            tally.record_response(kind, result, took);
         }
     });
     assert_eq!(report.unexpected(), 3);
     assert_eq!((report.accepted(), report.accepted_per_second), (2, 1.0));
-    assert_eq!(report.shares[&Kind::Stale].unexpected, 1);
+    assert_eq!(report.shares[&ShareKind::Stale].unexpected, 1);
     assert!((4.9..5.1).contains(&report.latency.p50_ms));
     assert!(report.warnings.iter().any(|one| one.contains("3 responses")));
     let text = report.to_string();
@@ -57,13 +57,13 @@ fn an_answer_counts_as_expected_only_if_its_kind_should_get_it() {
 }
 
 #[test]
-fn a_job_that_only_some_got_says_nothing_about_the_last() {
+fn fan_out_ignores_jobs_that_few_miners_received() {
     let fan_out = report(|_| {}).fan_out;
     assert_eq!((fan_out.jobs, fan_out.p99_ms, fan_out.last_ms), (1, 7.0, 9.0));
 }
 
 #[test]
-fn a_load_that_is_late_by_itself_says_so() {
+fn generator_lag_is_reported_as_bottleneck() {
     let late = |lag_ms, latency_ms| {
         report(|tally| {
             tally.lag.record(Duration::from_millis(lag_ms));

@@ -20,7 +20,7 @@ impl Display for LoadReport {
         reasons(f, "disconnected", &self.disconnects)?;
         self.write_shares(f)?;
         self.write_jobs(f)?;
-        self.write_own(f)?;
+        self.write_generator(f)?;
         for warning in &self.warnings {
             writeln!(f, "warning: {warning}")?;
         }
@@ -33,11 +33,11 @@ impl LoadReport {
         if self.shares.is_empty() {
             return Ok(());
         }
-        let asked = self.asked_per_second;
-        let asked = asked.map_or("as many as possible".into(), |rate| format!("{rate:.0}"));
+        let target = self.asked_per_second;
+        let target = target.map_or("as many as possible".into(), |rate| format!("{rate:.0}"));
         writeln!(
             f,
-            "shares       {:.0} accepted per second over {:.1} s, target: {asked}",
+            "shares       {:.0} accepted per second over {:.1} s, target: {target}",
             self.accepted_per_second, self.measured_s
         )?;
         writeln!(
@@ -60,15 +60,15 @@ impl LoadReport {
         if let Some(percent) = self.lost_percent(0..usize::MAX).filter(|percent| *percent > 0.0) {
             writeln!(f, "  {percent:.3} % of the valid work was lost")?;
         }
-        for refusal in &self.refusals {
-            let code = refusal.code.map(|code| format!("{code} ")).unwrap_or_default();
-            let mark = if refusal.is_expected { "" } else { "  <- unexpected" };
+        for rejection in &self.refusals {
+            let code = rejection.code.map(|code| format!("{code} ")).unwrap_or_default();
+            let mark = if rejection.is_expected { "" } else { "  <- unexpected" };
             writeln!(
                 f,
                 "  {:<10} {:>10}  {code}{}{mark}",
-                refusal.kind.name(),
-                refusal.count,
-                refusal.words
+                rejection.kind.name(),
+                rejection.count,
+                rejection.words
             )?;
         }
         times(f, "accept latency", &self.latency)?;
@@ -93,7 +93,7 @@ impl LoadReport {
         )
     }
 
-    fn write_own(&self, f: &mut Formatter<'_>) -> fmt::Result {
+    fn write_generator(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let own = &self.own;
         writeln!(
             f,
@@ -115,26 +115,26 @@ impl LoadReport {
     }
 }
 
-fn times(f: &mut Formatter<'_>, what: &str, times: &Quantiles) -> fmt::Result {
+fn times(f: &mut Formatter<'_>, label: &str, times: &Quantiles) -> fmt::Result {
     if times.count == 0 {
         return Ok(());
     }
     writeln!(
         f,
-        "  {what:<21} p50 {:.1} ms, p90 {:.1} ms, p99 {:.1} ms, p99.9 {:.1} ms, max {:.1} ms",
+        "  {label:<21} p50 {:.1} ms, p90 {:.1} ms, p99 {:.1} ms, p99.9 {:.1} ms, max {:.1} ms",
         times.p50_ms, times.p90_ms, times.p99_ms, times.p999_ms, times.max_ms
     )
 }
 
 fn reasons(
     f: &mut Formatter<'_>,
-    what: &str,
+    label: &str,
     reasons: &std::collections::BTreeMap<String, u64>,
 ) -> fmt::Result {
     let mut sorted: Vec<_> = reasons.iter().collect();
     sorted.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
     for (reason, count) in sorted.iter().take(REASONS_MAX) {
-        writeln!(f, "  {what:<13} {count:>7}  {reason}")?;
+        writeln!(f, "  {label:<13} {count:>7}  {reason}")?;
     }
     match sorted.len().checked_sub(REASONS_MAX) {
         Some(more) if more > 0 => writeln!(f, "  and {more} more reasons"),

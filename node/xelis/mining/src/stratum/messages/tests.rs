@@ -13,22 +13,22 @@ fn text(write: impl FnOnce(&mut BytesMut)) -> String {
 }
 
 #[test]
-fn ids_are_repeated_as_they_were_written() {
+fn ids_are_echoed_verbatim() {
     for id in ["0", "1", "-3", "18446744073709551615", "340282366920938463463374607431768211456"]
         .into_iter()
         .chain(["1.50", "null", "\"a\\u0041\"", "\"\""])
     {
         let request = parse(&format!(r#"{{"id": {id} ,"method":"mining.ping"}}"#)).unwrap();
-        let answer = text(|out| write_result(out, &request.id, &true, false));
-        assert_eq!(answer, format!("{{\"id\":{id},\"result\":true}}\n"));
+        let response = text(|out| write_result(out, &request.id, &true, false));
+        assert_eq!(response, format!("{{\"id\":{id},\"result\":true}}\n"));
     }
     assert!(parse(r#"{"method":"mining.ping"}"#).unwrap().id.is_null());
     for id in ["[1]", "{}", "true"] {
         assert!(parse(&format!(r#"{{"id":{id},"method":"mining.ping"}}"#)).is_err(), "{id}");
     }
-    let named_otherwise = parse(r#"{"rpc_id":7,"method":"mining.submit","params":[]}"#).unwrap();
+    let with_rpc_id = parse(r#"{"rpc_id":7,"method":"mining.submit","params":[]}"#).unwrap();
     assert_eq!(
-        text(|out| write_pong(out, &named_otherwise.id)),
+        text(|out| write_pong(out, &with_rpc_id.id)),
         "{\"id\":7,\"method\":\"mining.pong\"}\n"
     );
     let long = format!(r#"{{"id":"{}","method":"mining.ping"}}"#, "i".repeat(1000));
@@ -36,7 +36,7 @@ fn ids_are_repeated_as_they_were_written() {
 }
 
 #[test]
-fn what_is_no_request_is_refused() {
+fn non_requests_are_rejected() {
     let deep =
         format!(r#"{{"id":1,"method":"x","params":{}{}}}"#, "[".repeat(5000), "]".repeat(5000));
     for line in
@@ -47,7 +47,7 @@ fn what_is_no_request_is_refused() {
 }
 
 #[test]
-fn subscribe_in_every_spelling() {
+fn subscribe_parses_all_variants() {
     let v3 = Some(vec!["xel/v3".to_owned()]);
     for (more, agent, algorithms) in [
         (r#","params":["Agent/1.0",["xel/v3"]]"#, "Agent/1.0", &v3),
@@ -82,7 +82,7 @@ fn authorize_with_one_two_or_three_parameters() {
 }
 
 #[test]
-fn submit_reads_every_nonce_spelling_and_refuses_the_rest() {
+fn submit_parses_all_nonce_formats_and_rejects_invalid_params() {
     let submit = |params: &str| match call(&format!(
         r#"{{"id":4,"method":"mining.submit","params":{params}}}"#
     )) {
@@ -128,7 +128,7 @@ fn submit_reads_every_nonce_spelling_and_refuses_the_rest() {
 fn other_methods() {
     assert_eq!(call(r#"{"id":5,"method":"mining.pong"}"#), Call::Ignored);
     assert_eq!(call(r#"{"id":5,"result":"pong"}"#), Call::Ignored);
-    assert_eq!(call(r#"{"id":5,"method":"mining.hashrate","params":[1000]}"#), Call::Harmless);
+    assert_eq!(call(r#"{"id":5,"method":"mining.hashrate","params":[1000]}"#), Call::NoOp);
     assert_eq!(
         call(r#"{"id":5,"method":"mining.nonsense"}"#),
         Call::Unknown("mining.nonsense".into())
@@ -139,10 +139,10 @@ fn other_methods() {
 fn lines_are_compact_with_fixed_key_order() {
     let id = parse(r#"{"id":4,"method":"mining.ping"}"#).unwrap().id;
     assert_eq!(
-        text(|out| write_refusal(
+        text(|out| write_error(
             out,
             &id,
-            &Refusal::of_share(RejectReason::LowDifficulty, "a \"b\"")
+            &RequestRejection::for_share(RejectReason::LowDifficulty, "a \"b\"")
         )),
         "{\"id\":4,\"result\":null,\"error\":{\"code\":23,\"message\":\"a \\\"b\\\"\",\"data\":null}}\n"
     );

@@ -19,7 +19,7 @@ use super::{MINER, OTHER_MINER, Wire, share_line};
 /// Number of shares that an attacker sends without waiting for responses.
 const WINDOW: u64 = 64;
 /// Delay before an attacker retries a failed connection, so that it does not spin.
-const PAUSE: Duration = Duration::from_millis(20);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// A kind of attack on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,8 +65,8 @@ impl Attackers {
                     for round in 0_u64.. {
                         attempts.fetch_add(1, Ordering::Relaxed);
                         let name = format!("evil-{address}-{connection}-{round}");
-                        if once(server, source, attack, &name).await.is_none() {
-                            tokio::time::sleep(PAUSE).await;
+                        if attack_once(server, source, attack, &name).await.is_none() {
+                            tokio::time::sleep(RETRY_DELAY).await;
                         }
                     }
                 });
@@ -82,7 +82,12 @@ impl Attackers {
 }
 
 /// Runs one attacker connection to completion. Returns `None` if it failed.
-async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) -> Option<()> {
+async fn attack_once(
+    server: SocketAddr,
+    source: Ipv4Addr,
+    attack: Attack,
+    name: &str,
+) -> Option<()> {
     let mut stream = connect(server, source).await?;
     match attack {
         Attack::InvalidShares | Attack::StaleShares | Attack::DuplicateShares => {
@@ -124,12 +129,12 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
     };
     log_in(&mut wire, MINER, worker, difficulty).await?;
     let (mut job, _) = next_job(&mut wire).await?;
-    let (mut nonce, mut open) = (0_u64, 0);
+    let (mut nonce, mut in_flight) = (0_u64, 0);
     let mut line = String::new();
     loop {
         let mut out = String::new();
-        while open < WINDOW {
-            (nonce, open) = (nonce + 1, open + 1);
+        while in_flight < WINDOW {
+            (nonce, in_flight) = (nonce + 1, in_flight + 1);
             let found = match attack {
                 Attack::DuplicateShares => 1,
                 _ => nonce,
@@ -144,7 +149,7 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
         match job_of(&line) {
             Some(newer) if attack == Attack::InvalidShares => job = newer,
             Some(_) => {}
-            None => open = open.saturating_sub(1),
+            None => in_flight = in_flight.saturating_sub(1),
         }
     }
 }
@@ -153,20 +158,20 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
 async fn flood_getwork(stream: TcpStream, worker: &str) -> Option<()> {
     let url = format!("ws://pool.example/getwork/{MINER}+1000000000/{worker}");
     let (mut socket, _) = tokio_tungstenite::client_async(url, stream).await.ok()?;
-    let (mut work, mut open) = (String::new(), 0);
+    let (mut work, mut in_flight) = (String::new(), 0);
     for nonce in 0_u64.. {
-        while work.is_empty() || open >= WINDOW {
+        while work.is_empty() || in_flight >= WINDOW {
             let message = socket.next().await?.ok()?;
             let text = message.to_text().ok()?;
             match text.split_once("\"miner_work\":\"") {
                 Some((_, newest)) => newest.get(..224)?.clone_into(&mut work),
-                None => open = open.saturating_sub(1),
+                None => in_flight = in_flight.saturating_sub(1),
             }
         }
         work.replace_range(80..96, &format!("{nonce:016x}"));
         let message = format!("{{\"miner_work\":\"{work}\"}}");
         socket.send(Message::text(message)).await.ok()?;
-        open += 1;
+        in_flight += 1;
     }
     Some(())
 }
@@ -206,14 +211,14 @@ async fn next_job(wire: &mut BufReader<Box<dyn Wire>>) -> Option<(String, String
 }
 
 /// A miner that sends only valid shares.
-pub struct Honest {
+pub struct HonestMiner {
     wire: BufReader<Box<dyn Wire>>,
     line: Vec<u8>,
     job: String,
     nonce: u64,
 }
 
-impl Honest {
+impl HonestMiner {
     /// Connects from a unique IP address and submits one share, so that the ledger knows the
     /// worker.
     pub async fn connect(server: SocketAddr, number: u8) -> Self {
@@ -223,12 +228,12 @@ impl Honest {
 
     /// Like `connect`, but returns `None` if the node rejects the miner.
     pub async fn try_connect(server: SocketAddr, number: u8) -> Option<Self> {
-        Self::come(server, number, &format!("honest-{number}"), None).await
+        Self::connect_as(server, number, &format!("honest-{number}"), None).await
     }
 
     /// Connects from a unique IP address as `worker` and submits one share. Uses TLS if `trusted`
     /// is set. Returns `None` if the node rejects the miner.
-    pub async fn come(
+    pub async fn connect_as(
         server: SocketAddr,
         number: u8,
         worker: &str,
@@ -254,7 +259,7 @@ impl Honest {
     pub async fn share(&mut self) -> Result<Duration, String> {
         // Process pending lines first, because a real miner always works on the newest job.
         while let Some(line) = self.next_line().now_or_never() {
-            self.note_job(&line?);
+            self.update_job(&line?);
         }
         self.nonce += 1;
         let id = 100_000 + self.nonce;
@@ -262,11 +267,11 @@ impl Honest {
         let started = Instant::now();
         let sent = self.wire.write_all(request.as_bytes()).await;
         sent.map_err(|error| error.to_string())?;
-        let answer = format!("{{\"id\":{id},");
+        let response_prefix = format!("{{\"id\":{id},");
         loop {
             let line = self.next_line().await?;
-            self.note_job(&line);
-            if line.starts_with(&answer) {
+            self.update_job(&line);
+            if line.starts_with(&response_prefix) {
                 return match line.contains("\"result\":true") {
                     true => Ok(started.elapsed()),
                     false => Err(line),
@@ -280,7 +285,7 @@ impl Honest {
         let work_hash = template.work_hash.to_string();
         loop {
             let line = self.next_line().await?;
-            self.note_job(&line);
+            self.update_job(&line);
             if line.contains(&work_hash) {
                 return Ok(());
             }
@@ -297,7 +302,7 @@ impl Honest {
         String::from_utf8(line).map_err(|error| error.to_string())
     }
 
-    fn note_job(&mut self, line: &str) {
+    fn update_job(&mut self, line: &str) {
         if let Some(job) = job_of(line) {
             self.job = job;
         }

@@ -11,7 +11,7 @@ use tokio::io::{
 };
 use tokio::net::TcpStream;
 
-use super::{DEADLINE, in_time};
+use super::{DEADLINE, with_timeout};
 
 pub const PING: &str = r#"{"id":1,"method":"mining.ping"}"#;
 /// A subscribe request without parameters.
@@ -100,7 +100,7 @@ impl Client {
     }
 
     /// Reads until the server closes the connection, and returns the last line.
-    pub async fn last_words(&mut self) -> Option<String> {
+    pub async fn last_line(&mut self) -> Option<String> {
         let mut last = None;
         while let Some(line) = self.raw_line().await {
             last = Some(line);
@@ -110,19 +110,19 @@ impl Client {
 
     /// Reads until the server closes the connection, and asserts that the last line contains
     /// `text`.
-    pub async fn assert_closed_with(&mut self, words: &str) {
-        let last = self.last_words().await.expect(words);
-        assert!(last.contains(words), "no \"{words}\" in {last}");
+    pub async fn assert_closed_with(&mut self, text: &str) {
+        let last = self.last_line().await.expect(text);
+        assert!(last.contains(text), "no \"{text}\" in {last}");
     }
 
     /// Reads until the response with this ID arrives, handling notifications along the way.
-    pub async fn answer(&mut self, id: u64) -> Value {
+    pub async fn response(&mut self, id: u64) -> Value {
         loop {
             let line = self.line().await;
             if line["method"].is_null() && line["id"] == id {
                 return line;
             }
-            self.note(&line);
+            self.handle_notification(&line);
         }
     }
 
@@ -131,7 +131,7 @@ impl Client {
         self.next_id += 1;
         let id = self.next_id;
         self.send(&authorization(id, user, password)).await;
-        self.answer(id).await
+        self.response(id).await
     }
 
     /// Logs in and waits for the first job.
@@ -142,7 +142,7 @@ impl Client {
     }
 
     pub async fn login(&mut self, user: &str, password: &str) {
-        self.ask_in(user, password).await;
+        self.send_login(user, password).await;
         let subscribed = self.line().await;
         self.extra_nonce = bytes32(&subscribed["result"][1]);
         self.miner_key = bytes32(&subscribed["result"][3]);
@@ -150,7 +150,7 @@ impl Client {
     }
 
     /// Sends subscribe and authorize requests without waiting for the responses.
-    pub async fn ask_in(&mut self, user: &str, password: &str) {
+    pub async fn send_login(&mut self, user: &str, password: &str) {
         let authorization = authorization(2, user, password);
         self.send(&format!("{HELLO}\n{authorization}")).await;
     }
@@ -158,7 +158,7 @@ impl Client {
     /// Returns whether a job arrives before the connection closes.
     pub async fn next_job_or_end(&mut self) -> bool {
         while let Some(line) = self.raw_line().await {
-            if self.note(&serde_json::from_str(&line).unwrap()) {
+            if self.handle_notification(&serde_json::from_str(&line).unwrap()) {
                 return true;
             }
         }
@@ -171,7 +171,7 @@ impl Client {
     }
 
     /// Applies a difficulty or job notification, and returns whether it was a job.
-    pub fn note(&mut self, line: &Value) -> bool {
+    pub fn handle_notification(&mut self, line: &Value) -> bool {
         let params = &line["params"];
         match line["method"].as_str() {
             Some("mining.set_difficulty") => self.difficulty = params[0].as_u64().unwrap(),
@@ -219,7 +219,7 @@ impl Client {
     /// Sends a share and waits for the response.
     pub async fn submit(&mut self, job: &str, nonce: u64) -> Value {
         let id = self.send_share(job, nonce).await;
-        self.answer(id).await
+        self.response(id).await
     }
 
     /// Submits a share for the connection's first job.
@@ -259,30 +259,30 @@ pub fn solve(mut work: MinerWork, difficulty: u64, meets: bool) -> (MinerWork, [
 }
 
 /// Returns all data received until the stream closes.
-pub async fn said(stream: &mut (impl AsyncRead + Unpin)) -> String {
-    let mut words = Vec::new();
-    let _ = in_time(stream.read_to_end(&mut words)).await;
-    String::from_utf8_lossy(&words).into_owned()
+pub async fn read_until_closed(stream: &mut (impl AsyncRead + Unpin)) -> String {
+    let mut text = Vec::new();
+    let _ = with_timeout(stream.read_to_end(&mut text)).await;
+    String::from_utf8_lossy(&text).into_owned()
 }
 
 pub fn bytes32(value: &Value) -> [u8; 32] {
     hex::decode(value.as_str().unwrap()).unwrap().try_into().unwrap()
 }
 
-pub fn is_accepted(answer: &Value) -> bool {
-    answer["result"] == true && answer.get("error").is_none()
+pub fn is_accepted(response: &Value) -> bool {
+    response["result"] == true && response.get("error").is_none()
 }
 
 #[track_caller]
-pub fn assert_refused(answer: &Value, code: i64, words: &str) {
-    let (said_code, message) = refusal(answer);
-    assert!(said_code == code && message.contains(words), "{answer}");
+pub fn assert_rejected(response: &Value, code: i64, text: &str) {
+    let (actual_code, message) = rejection(response);
+    assert!(actual_code == code && message.contains(text), "{response}");
 }
 
 /// Returns the code and message of an error response.
-pub fn refusal(answer: &Value) -> (i64, String) {
-    assert!(answer["result"].is_null(), "{answer}");
-    let error = &answer["error"];
-    assert!(error.as_object().unwrap().contains_key("data"), "{answer}");
+pub fn rejection(response: &Value) -> (i64, String) {
+    assert!(response["result"].is_null(), "{response}");
+    let error = &response["error"];
+    assert!(error.as_object().unwrap().contains_key("data"), "{response}");
     (error["code"].as_i64().unwrap(), error["message"].as_str().unwrap().to_owned())
 }

@@ -6,7 +6,7 @@ use axum::Router;
 use futures_util::{SinkExt, StreamExt};
 use raftpool_chain::MinerWork;
 use raftpool_pow::Algorithm;
-use raftpool_xelis_mining::{GetworkDoor, getwork_router};
+use raftpool_xelis_mining::{GetworkAcceptor, getwork_router};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;
@@ -36,7 +36,7 @@ impl GetworkJob {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Said {
+pub enum ServerMessage {
     Job(GetworkJob),
     Accepted,
     Rejected(String),
@@ -79,11 +79,11 @@ impl GetworkClient {
     }
 
     /// Returns the next message. Panics on anything that the official miner does not support.
-    pub async fn said(&mut self) -> Said {
+    pub async fn received(&mut self) -> ServerMessage {
         loop {
             let message = tokio::time::timeout_at(self.deadline, self.socket.next()).await;
             let message = match message.expect("nothing came in time") {
-                None | Some(Err(_)) => return Said::Closed(String::new()),
+                None | Some(Err(_)) => return ServerMessage::Closed(String::new()),
                 Some(Ok(message)) => message,
             };
             return match message {
@@ -93,22 +93,22 @@ impl GetworkClient {
                     continue;
                 }
                 Message::Close(frame) => {
-                    Said::Closed(frame.map(|f| f.reason.to_string()).unwrap_or_default())
+                    ServerMessage::Closed(frame.map(|f| f.reason.to_string()).unwrap_or_default())
                 }
                 other => panic!("the official miner disconnects for {other:?}"),
             };
         }
     }
 
-    fn read(&mut self, text: &str) -> Said {
+    fn read(&mut self, text: &str) -> ServerMessage {
         let message: Value = serde_json::from_str(text).unwrap();
         if message == json!("block_accepted") {
-            return Said::Accepted;
+            return ServerMessage::Accepted;
         }
         let fields = message.as_object().unwrap();
         assert_eq!(fields.len(), 1, "{message}");
         if let Some(reason) = fields.get("block_rejected") {
-            return Said::Rejected(reason.as_str().unwrap().to_owned());
+            return ServerMessage::Rejected(reason.as_str().unwrap().to_owned());
         }
         let job = fields["new_job"].as_object().unwrap();
         assert_eq!(job.len(), 5, "{message}");
@@ -122,15 +122,15 @@ impl GetworkClient {
         };
         assert!(job.height > 0 && job.difficulty > 0, "{message}");
         self.job = Some(job.clone());
-        Said::Job(job)
+        ServerMessage::Job(job)
     }
 
     pub async fn next_job(&mut self) -> GetworkJob {
         loop {
-            match self.said().await {
-                Said::Job(job) => return job,
-                Said::Closed(reason) => panic!("closed: {reason}"),
-                Said::Accepted | Said::Rejected(_) => {}
+            match self.received().await {
+                ServerMessage::Job(job) => return job,
+                ServerMessage::Closed(reason) => panic!("closed: {reason}"),
+                ServerMessage::Accepted | ServerMessage::Rejected(_) => {}
             }
         }
     }
@@ -148,28 +148,28 @@ impl GetworkClient {
     /// Sends a share, then waits for the response and the job that must follow it.
     pub async fn submit(&mut self, work: &MinerWork) -> Result<(), String> {
         self.send_work(work).await;
-        self.answer().await
+        self.response().await
     }
 
     /// Returns the next share response, and asserts that a job follows it.
-    pub async fn answer(&mut self) -> Result<(), String> {
-        let answer = loop {
-            match self.said().await {
-                Said::Job(_) => {}
-                Said::Accepted => break Ok(()),
-                Said::Rejected(reason) => break Err(reason),
-                Said::Closed(reason) => panic!("closed: {reason}"),
+    pub async fn response(&mut self) -> Result<(), String> {
+        let response = loop {
+            match self.received().await {
+                ServerMessage::Job(_) => {}
+                ServerMessage::Accepted => break Ok(()),
+                ServerMessage::Rejected(reason) => break Err(reason),
+                ServerMessage::Closed(reason) => panic!("closed: {reason}"),
             }
         };
-        let next = self.said().await;
-        assert!(matches!(next, Said::Job(_)), "a job follows: {next:?}");
-        answer
+        let next = self.received().await;
+        assert!(matches!(next, ServerMessage::Job(_)), "a job follows: {next:?}");
+        response
     }
 
     /// Reads until the connection closes, and returns the server's reason.
-    pub async fn last_words(&mut self) -> String {
+    pub async fn close_reason(&mut self) -> String {
         loop {
-            if let Said::Closed(reason) = self.said().await {
+            if let ServerMessage::Closed(reason) = self.received().await {
                 return reason;
             }
         }
@@ -178,10 +178,10 @@ impl GetworkClient {
 
 /// Asserts that an upgrade request for `path` fails with `status` and a body that contains
 /// `expected`.
-pub async fn assert_turned_away(http: SocketAddr, path: &str, status: u16, words: &str) {
-    let (said, text) = GetworkClient::connect(http, path).await.err().unwrap();
-    assert_eq!(said, status, "{path}: {text}");
-    assert!(text.contains(words), "{path}: {text}");
+pub async fn assert_upgrade_rejected(http: SocketAddr, path: &str, status: u16, expected: &str) {
+    let (received, text) = GetworkClient::connect(http, path).await.err().unwrap();
+    assert_eq!(received, status, "{path}: {text}");
+    assert!(text.contains(expected), "{path}: {text}");
 }
 
 /// Serves `router` the way the API server does.
@@ -201,8 +201,8 @@ impl Pool {
 
     /// Returns the getwork routes as mounted by the API.
     pub fn getwork_routes(&self) -> Router {
-        let door = GetworkDoor::of(&self.server).unwrap();
-        getwork_router(move || Some(door.clone()))
+        let acceptor = GetworkAcceptor::from_server(&self.server).unwrap();
+        getwork_router(move || Some(acceptor.clone()))
     }
 
     /// Connects a getwork miner and waits for its first job.

@@ -18,7 +18,7 @@ use std::time::Duration;
 use prometheus::proto::Metric;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
-    MiningDaemon, Network, SubmitBlockAnswer, SyncStatus, Template,
+    MiningDaemon, Network, SubmitBlockResponse, SyncStatus, Template,
 };
 use raftpool_ledger::cluster::{
     self, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
@@ -29,8 +29,8 @@ use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::{LedgerView, Miner, Totals, Worker};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
-use raftpool_xelis_mining::XelisParts;
+use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_xelis_mining::XelisDeps;
 use tokio::sync::watch;
 
 /// The testnet address of a publicly known key.
@@ -45,21 +45,25 @@ pub const DEADLINE: Duration = Duration::from_secs(20);
 pub const FAULTS: [Fault; 3] = [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost];
 
 /// Waits for a condition.
-pub async fn until(what: &str, condition: impl FnMut() -> bool) {
-    until_within(DEADLINE, what, condition).await;
+pub async fn until(description: &str, condition: impl FnMut() -> bool) {
+    until_within(DEADLINE, description, condition).await;
 }
 
 /// Waits for a condition, with a custom timeout.
-pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnMut() -> bool) {
+pub async fn until_within(
+    timeout: Duration,
+    description: &str,
+    mut condition: impl FnMut() -> bool,
+) {
     let deadline = tokio::time::Instant::now() + timeout;
     while !condition() {
-        assert!(tokio::time::Instant::now() < deadline, "waited in vain until {what}");
+        assert!(tokio::time::Instant::now() < deadline, "waited in vain until {description}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
 
 /// Awaits `future`, and panics after `DEADLINE`.
-pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
+pub async fn with_timeout<T>(future: impl Future<Output = T>) -> T {
     let waited = tokio::time::timeout(DEADLINE, future).await;
     waited.expect("it ends in time")
 }
@@ -92,13 +96,13 @@ pub struct GatedCluster {
 
 impl GatedCluster {
     /// Creates a cluster that an operator has not set up yet.
-    pub fn unset() -> Arc<Self> {
+    pub fn without_settings() -> Arc<Self> {
         let memory = MemoryCluster::new();
         Arc::new(Self { memory, gate: watch::Sender::new(true), arrived: AtomicU64::new(0) })
     }
 
     pub fn new() -> Arc<Self> {
-        let cluster = Self::unset();
+        let cluster = Self::without_settings();
         cluster.change_settings(|_| {});
         cluster
     }
@@ -136,7 +140,7 @@ impl GatedCluster {
     }
 
     /// Closes the gate, runs `send`, and waits until its share's proposal reaches the gate.
-    pub async fn hold_up<T>(&self, send: impl Future<Output = T>) -> T {
+    pub async fn hold_proposal<T>(&self, send: impl Future<Output = T>) -> T {
         self.close();
         let arrived = || self.arrived.load(Ordering::Relaxed);
         let before = arrived();
@@ -179,14 +183,14 @@ pub struct BlockSink {
     pub blocks: parking_lot::Mutex<Vec<BlockHeader>>,
     pub failures: AtomicU64,
     /// The error kinds returned for the next submissions.
-    pub refusals: parking_lot::Mutex<std::collections::VecDeque<&'static str>>,
+    pub rejections: parking_lot::Mutex<std::collections::VecDeque<&'static str>>,
     /// The stable height. If 0, `info` fails.
     pub stable_height: AtomicU64,
     /// The timestamp of every tip. If 0, `block` fails.
     pub tips_ms: AtomicU64,
 }
 
-fn nothing<T>() -> BoxFuture<'static, Result<T, ChainError>> {
+fn unavailable<T>() -> BoxFuture<'static, Result<T, ChainError>> {
     Box::pin(async { Err(ChainError::NoHealthyDaemon { problems: vec![] }) })
 }
 
@@ -198,7 +202,7 @@ impl ChainReader for BlockSink {
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         let stable_height = self.stable_height.load(Ordering::Relaxed);
         if stable_height == 0 {
-            return nothing();
+            return unavailable();
         }
         let info = ChainInfo {
             network: Network::Devnet,
@@ -217,13 +221,13 @@ impl ChainReader for BlockSink {
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
-        nothing()
+        unavailable()
     }
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
         let timestamp_ms = self.tips_ms.load(Ordering::Relaxed);
         if timestamp_ms == 0 {
-            return nothing();
+            return unavailable();
         }
         let block = ChainBlock {
             hash,
@@ -241,21 +245,21 @@ impl MiningDaemon for BlockSink {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
-        let fails = |left: u64| left.checked_sub(1);
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
+        let fails = |remaining: u64| remaining.checked_sub(1);
         if self.failures.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fails).is_ok() {
-            return nothing();
+            return unavailable();
         }
-        if let Some(kind) = self.refusals.lock().pop_front() {
+        if let Some(kind) = self.rejections.lock().pop_front() {
             let (kind, message) = (kind.to_owned(), "Computer says no".to_owned());
-            return Box::pin(async move { Ok(SubmitBlockAnswer::Refused { kind, message }) });
+            return Box::pin(async move { Ok(SubmitBlockResponse::Rejected { kind, message }) });
         }
         self.blocks.lock().push(header.clone());
-        Box::pin(async { Ok(SubmitBlockAnswer::Accepted) })
+        Box::pin(async { Ok(SubmitBlockResponse::Accepted) })
     }
 
     fn template<'a>(&'a self, _: &'a Address) -> BoxFuture<'a, Result<Template, ChainError>> {
-        nothing()
+        unavailable()
     }
 }
 
@@ -298,7 +302,7 @@ pub struct Pool {
     pub registry: prometheus::Registry,
     pub clock: Arc<TestClock>,
     /// The certificate files, if started by `with_tls`.
-    files: Option<tls::Files>,
+    files: Option<tls::CertificateFiles>,
 }
 
 pub fn config() -> StratumConfig {
@@ -345,13 +349,13 @@ impl Pool {
         let templates = watch::Sender::new(None);
         let registry = prometheus::Registry::new();
         let clock = Arc::new(TestClock(AtomicU64::new(1_700_000_000_000)));
-        let parts = StratumParts {
+        let parts = StratumDeps {
             cluster: cluster.clone(),
             clock: clock.clone(),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch },
         };
-        let xelis = XelisParts {
+        let xelis = XelisDeps {
             daemons: daemon.clone(),
             templates: templates.subscribe(),
             extra_nonce_key: [9; 32],
@@ -426,12 +430,12 @@ impl Pool {
     }
 
     pub async fn until_disconnects(&self, reason: &str, count: f64) {
-        let what = format!("{count} connections have ended as {reason}");
-        until(&what, || self.disconnects(reason) == count).await;
+        let description = format!("{count} connections have ended as {reason}");
+        until(&description, || self.disconnects(reason) == count).await;
     }
 
     /// Returns the number of connections rejected for `reason`.
-    pub fn not_taken(&self, reason: &str) -> f64 {
+    pub fn rejected_connections(&self, reason: &str) -> f64 {
         self.metric("connections_refused_total", Some(reason))
     }
 

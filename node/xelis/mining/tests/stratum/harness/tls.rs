@@ -15,12 +15,12 @@ use super::{Pool, Wire, config};
 pub const NAME: &str = "pool.example";
 
 /// Certificate and key files, and the root that a client must trust.
-pub struct Files {
+pub struct CertificateFiles {
     pub directory: tempfile::TempDir,
     pub trusted: CertificateDer<'static>,
 }
 
-impl Files {
+impl CertificateFiles {
     pub fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let trusted = write_certificate(&directory);
@@ -46,18 +46,18 @@ fn paths(directory: &tempfile::TempDir) -> [PathBuf; 2] {
 }
 
 fn write_certificate(directory: &tempfile::TempDir) -> CertificateDer<'static> {
-    let made = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
+    let generated = rcgen::generate_simple_self_signed([NAME.to_owned()]).unwrap();
     let [certificate_path, key_path] = paths(directory);
-    std::fs::write(certificate_path, made.cert.pem()).unwrap();
-    std::fs::write(key_path, made.signing_key.serialize_pem()).unwrap();
-    made.cert.der().clone()
+    std::fs::write(certificate_path, generated.cert.pem()).unwrap();
+    std::fs::write(key_path, generated.signing_key.serialize_pem()).unwrap();
+    generated.cert.der().clone()
 }
 
-pub fn listener(speaks: Protocol, encryption: Encryption) -> Listener {
-    Listener { speaks, encryption, ..Listener::plain(([127, 0, 0, 1], 0).into()) }
+pub fn listener(protocol: Protocol, encryption: Encryption) -> Listener {
+    Listener { protocol, encryption, ..Listener::plain(([127, 0, 0, 1], 0).into()) }
 }
 
-pub fn over_tls(encryption: Encryption, files: &Files) -> StratumConfig {
+pub fn over_tls(encryption: Encryption, files: &CertificateFiles) -> StratumConfig {
     StratumConfig {
         listeners: vec![listener(Protocol::STRATUM, encryption)],
         certificate: Some(files.open()),
@@ -83,7 +83,7 @@ pub async fn handshake(
 }
 
 #[derive(Debug, Clone, Copy)]
-pub enum Protection {
+pub enum Transport {
     Plain,
     Tls,
 }
@@ -96,7 +96,7 @@ impl Pool {
 
     /// Starts a pool with a new certificate.
     pub async fn with_tls(encryption: Encryption, change: impl FnOnce(&mut StratumConfig)) -> Self {
-        let files = Files::new();
+        let files = CertificateFiles::new();
         let mut config = over_tls(encryption, &files);
         change(&mut config);
         let mut pool = Self::with(config).await;
@@ -109,12 +109,12 @@ impl Pool {
         &self.files.as_ref().unwrap().trusted
     }
 
-    pub async fn wire(&self, protection: Protection) -> Box<dyn Wire> {
+    pub async fn wire(&self, transport: Transport) -> Box<dyn Wire> {
         let stream = TcpStream::connect(self.address()).await.unwrap();
         stream.set_nodelay(true).unwrap();
-        match protection {
-            Protection::Plain => Box::new(stream),
-            Protection::Tls => Box::new(handshake(stream, self.trusted()).await.unwrap()),
+        match transport {
+            Transport::Plain => Box::new(stream),
+            Transport::Tls => Box::new(handshake(stream, self.trusted()).await.unwrap()),
         }
     }
 }

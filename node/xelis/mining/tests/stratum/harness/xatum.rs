@@ -7,7 +7,7 @@ use raftpool_chain::MinerWork;
 use raftpool_pow::{Algorithm, Hasher};
 use serde_json::Value;
 
-use super::tls::Protection;
+use super::tls::Transport;
 use super::{Client, MINER, Pool, solve};
 
 /// A job as parsed by the reference miner.
@@ -37,7 +37,7 @@ pub fn submission(work: &MinerWork, hash: &[u8; 32]) -> String {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Said {
+pub enum ServerMessage {
     Job(XatumJob),
     Success(String),
     /// Text and level.
@@ -62,22 +62,22 @@ impl XatumClient {
     }
 
     /// Sends the reference miner's handshake.
-    pub async fn shake(&mut self, address: &str, worker: &str) {
+    pub async fn handshake(&mut self, address: &str, worker: &str) {
         let line = format!(
             r#"shake~{{"addr":"{address}","work":"{worker}","agent":"XelMiner ALPHA","algos":["xel/2"]}}"#
         );
         self.send(&line).await;
     }
 
-    pub async fn said(&mut self) -> Said {
+    pub async fn received(&mut self) -> ServerMessage {
         let Some(line) = self.client.raw_line().await else {
-            return Said::Closed;
+            return ServerMessage::Closed;
         };
-        let (word, body) = line.split_once('~').expect(&line);
+        let (message_type, body) = line.split_once('~').expect(&line);
         let body: Value = serde_json::from_str(body).expect(&line);
         let fields = body.as_object().unwrap();
         let text = |key: &str| fields[key].as_str().expect(&line).to_owned();
-        match (word, fields.len()) {
+        match (message_type, fields.len()) {
             ("job", 3) => {
                 let blob = STANDARD.decode(text("blob")).unwrap();
                 let job = XatumJob {
@@ -87,17 +87,17 @@ impl XatumClient {
                 };
                 assert_ne!(self.job.as_ref(), Some(&job), "one miner skips it");
                 self.job = Some(job.clone());
-                Said::Job(job)
+                ServerMessage::Job(job)
             }
-            ("success", 1) => Said::Success(text("msg")),
+            ("success", 1) => ServerMessage::Success(text("msg")),
             ("print", 2) => {
                 let level = fields["lvl"].as_u64().unwrap();
                 assert!(level <= 3, "{line}");
-                Said::Print(text("msg"), level)
+                ServerMessage::Print(text("msg"), level)
             }
             ("ping", 0) => {
                 assert_eq!(line, "ping~{}", "compared as a whole");
-                Said::Ping
+                ServerMessage::Ping
             }
             _ => panic!("unknown to the miner: {line}"),
         }
@@ -105,10 +105,10 @@ impl XatumClient {
 
     pub async fn next_job(&mut self) -> XatumJob {
         loop {
-            match self.said().await {
-                Said::Job(job) => return job,
-                Said::Ping => self.send("pong~{}").await,
-                Said::Success(_) => {}
+            match self.received().await {
+                ServerMessage::Job(job) => return job,
+                ServerMessage::Ping => self.send("pong~{}").await,
+                ServerMessage::Success(_) => {}
                 other => panic!("{other:?}"),
             }
         }
@@ -117,15 +117,15 @@ impl XatumClient {
     /// Sends a share and waits for the response.
     pub async fn submit(&mut self, work: &MinerWork, hash: &[u8; 32]) -> Result<(), String> {
         self.send(&submission(work, hash)).await;
-        self.answer().await
+        self.response().await
     }
 
-    pub async fn answer(&mut self) -> Result<(), String> {
+    pub async fn response(&mut self) -> Result<(), String> {
         loop {
-            match self.said().await {
-                Said::Success(text) if text == "ok" => return Ok(()),
-                Said::Success(text) => return Err(text),
-                Said::Job(_) | Said::Ping => {}
+            match self.received().await {
+                ServerMessage::Success(text) if text == "ok" => return Ok(()),
+                ServerMessage::Success(text) => return Err(text),
+                ServerMessage::Job(_) | ServerMessage::Ping => {}
                 other => panic!("{other:?}"),
             }
         }
@@ -133,18 +133,18 @@ impl XatumClient {
 
     /// Reads until the connection closes, and asserts that the last printed message is an error
     /// that contains `expected`.
-    pub async fn assert_closed_with(&mut self, words: &str) {
-        let (text, level) = self.last_words().await.expect(words);
-        assert!(text.contains(words) && level == 3, "{words}: {text}");
+    pub async fn assert_closed_with(&mut self, expected: &str) {
+        let (text, level) = self.last_print().await.expect(expected);
+        assert!(text.contains(expected) && level == 3, "{expected}: {text}");
     }
 
     /// Reads until the connection closes, and returns the last printed message and its level.
-    pub async fn last_words(&mut self) -> Option<(String, u64)> {
+    pub async fn last_print(&mut self) -> Option<(String, u64)> {
         let mut last = None;
         loop {
-            match self.said().await {
-                Said::Closed => return last,
-                Said::Print(text, level) => last = Some((text, level)),
+            match self.received().await {
+                ServerMessage::Closed => return last,
+                ServerMessage::Print(text, level) => last = Some((text, level)),
                 _ => {}
             }
         }
@@ -152,15 +152,15 @@ impl XatumClient {
 }
 
 impl Pool {
-    pub async fn xatum_client(&self, protection: Protection) -> XatumClient {
-        let client = Client::over(self.wire(protection).await);
+    pub async fn xatum_client(&self, transport: Transport) -> XatumClient {
+        let client = Client::over(self.wire(transport).await);
         XatumClient { client, job: None }
     }
 
     /// Connects a Xatum miner over TLS and waits for its first job.
     pub async fn xatum_miner(&self, worker: &str) -> XatumClient {
-        let mut client = self.xatum_client(Protection::Tls).await;
-        client.shake(MINER, worker).await;
+        let mut client = self.xatum_client(Transport::Tls).await;
+        client.handshake(MINER, worker).await;
         client.next_job().await;
         client
     }

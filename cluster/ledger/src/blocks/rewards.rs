@@ -1,0 +1,225 @@
+//! Actual and projected rewards per miner and block.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger as row;
+use row::block::End;
+
+use crate::arithmetic::{basis_points, share_of};
+use crate::blocks::view::Block;
+use crate::blocks::weights::{self, FrozenWeights};
+use crate::command::Scheme;
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::record::{damaged, decode_u128, each};
+use crate::state::Direction;
+
+/// One miner's part of a block reward.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BlockPart {
+    /// Parts are ordered by this number.
+    pub miner_number: u64,
+    pub miner: String,
+    /// The miner's score when the block was found; 0 if the scheme has no weights.
+    pub weight: u128,
+    pub amount_atomic: u64,
+}
+
+impl LedgerView<'_> {
+    /// Splits a reward of `amount_atomic` by the block's frozen weights. The result is ordered by
+    /// address and omits zero amounts.
+    ///
+    /// Empty for an orphaned block, a PPS or FPPS block, and an old settled block whose weights
+    /// were dropped before archiving was introduced ([`weights::BLOCKS_KEPT`]).
+    pub fn block_shares(&self, hash: &[u8; 32], amount_atomic: u64) -> Result<Vec<(String, u64)>> {
+        let parts = self.block_parts(hash, amount_atomic, None, usize::MAX)?;
+        let parts = parts.into_iter().filter(|part| part.amount_atomic > 0);
+        let mut parts: Vec<_> = parts.map(|part| (part.miner, part.amount_atomic)).collect();
+        parts.sort();
+        Ok(parts)
+    }
+
+    /// Like [`Self::block_shares`], but includes the weights and is ordered by miner number,
+    /// starting after `after`.
+    pub fn block_parts(
+        &self,
+        hash: &[u8; 32],
+        amount_atomic: u64,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<BlockPart>> {
+        let block = match self.block_row(hash)? {
+            Some(block) if !matches!(block.end, Some(End::Orphaned(_))) => block,
+            _ => return Ok(Vec::new()),
+        };
+        let fee_atomic = basis_points(amount_atomic, block.fee_bps);
+        let shared = amount_atomic.saturating_sub(fee_atomic);
+        let first = after.map_or(0, |after| after.saturating_add(1));
+        match block.scheme() {
+            Scheme::Pps | Scheme::Fpps => Ok(Vec::new()),
+            Scheme::Solo => {
+                let finder = self.load(key::miner(&block.miner))?;
+                let part = finder.map(|finder| BlockPart {
+                    miner_number: finder.number,
+                    miner: block.miner,
+                    weight: 0,
+                    amount_atomic: shared,
+                });
+                Ok(part
+                    .into_iter()
+                    .filter(|part| part.miner_number >= first && limit > 0)
+                    .collect())
+            }
+            Scheme::Unspecified | Scheme::Pplns => {
+                self.weighted_parts(&block, shared, first, limit)
+            }
+        }
+    }
+
+    fn weighted_parts(
+        &self,
+        block: &row::Block,
+        shared: u64,
+        first: u64,
+        limit: usize,
+    ) -> Result<Vec<BlockPart>> {
+        let total = weights::total(block)?;
+        let mut parts = Vec::new();
+        let add = |(miner_number, weight): weights::Weight| -> Result<()> {
+            if miner_number >= first && parts.len() < limit {
+                parts.push(BlockPart {
+                    miner_number,
+                    miner: self.address_of(miner_number)?,
+                    weight,
+                    amount_atomic: share_of(shared, weight, total),
+                });
+            }
+            Ok(())
+        };
+        if block.weights_segment == 0 {
+            weights::each_weight(self.state, block.number, add)?;
+        } else {
+            let archived = self.archived_weights(block, first, limit)?;
+            archived.into_iter().try_for_each(add)?;
+        }
+        Ok(parts)
+    }
+
+    /// Returns the total weight of the window and each miner's part of a PPLNS block of
+    /// `amount_atomic` found now. Parts are ordered by miner number, starting after `after`.
+    pub fn window_parts(
+        &self,
+        amount_atomic: u64,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Result<(u128, Vec<BlockPart>)> {
+        let fee_bps = self.settings()?.map_or(0, |settings| settings.pplns_fee_bps);
+        let shared = amount_atomic.saturating_sub(basis_points(amount_atomic, fee_bps));
+        let window = self.load(key::window())?.unwrap_or_default();
+        let total = decode_u128(&window.total_score)?;
+        let range = key::window_sums_after(after);
+        let parts = self.page(range, limit, |key, sum| {
+            let number = key::number_after_kind(key);
+            let miner_number = number.ok_or_else(|| damaged("window sum"))?;
+            let weight = decode_u128(&sum.score)?;
+            Ok(BlockPart {
+                miner_number,
+                miner: self.address_of(miner_number)?,
+                weight,
+                amount_atomic: share_of(shared, weight, total),
+            })
+        })?;
+        Ok((total, parts))
+    }
+
+    /// Returns a miner's expected earnings from blocks that are not final, based on each block's
+    /// expected reward when it was found. Excludes PPS and FPPS blocks, whose work is already paid.
+    pub fn immature_atomic(&self, address: &str) -> Result<u64> {
+        let Some(miner) = self.load(key::miner(address))? else {
+            return Ok(0);
+        };
+        let mut sum = 0_u64;
+        each(self.state, key::blocks_maturing(), Direction::Ascending, |_, reference| {
+            let block = self.load(key::block(reference.number))?;
+            let block = block.ok_or_else(|| damaged("maturing block"))?;
+            let part = self.part_of(&block, block.expected_atomic, address, miner.number)?;
+            sum = sum.saturating_add(part);
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(sum)
+    }
+
+    /// Returns the record of a block's frozen weights that would contain a miner's weight, if any.
+    /// Miners before the first record, or between the returned record's last miner and
+    /// `miner_number`, are in no record.
+    pub fn weights_around(&self, block: u64, miner_number: u64) -> Result<Option<FrozenWeights>> {
+        if let Some(stored) = weights::around(self.state, block, miner_number)? {
+            return Ok(Some(stored));
+        }
+        let block = self.load(key::block(block))?.unwrap_or_default();
+        if block.weights_segment == 0 {
+            return Ok(None);
+        }
+        let next = self.archived_weights(&block, miner_number, 1)?.pop();
+        let own = next.filter(|(miner, _)| *miner == miner_number);
+        Ok(own.map(FrozenWeights::single))
+    }
+
+    /// Returns one miner's part of a PPLNS block of `amount_atomic` found now.
+    pub fn window_part_of(&self, amount_atomic: u64, address: &str) -> Result<u64> {
+        let Some(miner) = self.load(key::miner(address))? else {
+            return Ok(0);
+        };
+        let before = miner.number.checked_sub(1);
+        let (_, parts) = self.window_parts(amount_atomic, before, 1)?;
+        let part = parts.into_iter().find(|part| part.miner == address);
+        Ok(part.map_or(0, |part| part.amount_atomic))
+    }
+
+    fn part_of(
+        &self,
+        block: &row::Block,
+        amount_atomic: u64,
+        address: &str,
+        miner_number: u64,
+    ) -> Result<u64> {
+        let shared = after_fee(amount_atomic, block.fee_bps);
+        let weight = || weights::miner_weight(self.state, block.number, miner_number);
+        let is_finder = block.miner == address;
+        part(block.scheme(), shared, is_finder, weights::total(block)?, weight)
+    }
+}
+
+impl Block {
+    /// Returns one miner's part if this block paid `amount_atomic`; 0 for a PPS or FPPS block.
+    /// `weight` looks up the miner's frozen weight. Not meant for orphaned blocks.
+    pub fn part_of(
+        &self,
+        amount_atomic: u64,
+        address: &str,
+        weight: impl FnOnce() -> Result<u128>,
+    ) -> Result<u64> {
+        let shared = after_fee(amount_atomic, self.fee_bps);
+        let is_finder = self.miner == address;
+        part(self.scheme, shared, is_finder, self.weights_total, weight)
+    }
+}
+
+/// Returns the amount that miners share after the pool fee.
+fn after_fee(amount_atomic: u64, fee_bps: u32) -> u64 {
+    amount_atomic.saturating_sub(basis_points(amount_atomic, fee_bps))
+}
+
+fn part(
+    scheme: Scheme,
+    shared: u64,
+    is_finder: bool,
+    total: u128,
+    weight: impl FnOnce() -> Result<u128>,
+) -> Result<u64> {
+    Ok(match scheme {
+        Scheme::Solo if is_finder => shared,
+        Scheme::Pps | Scheme::Fpps | Scheme::Solo => 0,
+        Scheme::Unspecified | Scheme::Pplns => share_of(shared, weight()?, total),
+    })
+}

@@ -1,0 +1,229 @@
+//! Per-miner payout settings: preferences and holds.
+//!
+//! A miner's threshold is never below the pool's. A lower value is rejected, and if the pool's is
+//! raised later, the higher of the two applies. A held address keeps earning but is not paid.
+
+pub(crate) mod verify;
+pub(crate) mod view;
+
+use raftpool_proto::ledger as row;
+
+use crate::audits::audit;
+use crate::check::{check_address, check_reason, invalid};
+use crate::coin::CoinParams;
+use crate::command::{HoldAddress, NoticeKind, Scheme, SetMinerPreferences, Settings};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::miners::payable_from;
+use crate::names::scheme_name;
+use crate::notifications::events::{address_event, announce};
+use crate::settings::is_offered;
+use crate::{Outcome, Rejection, key};
+
+/// Replaces all of a miner's preferences.
+pub(crate) fn prefer(
+    draft: &mut Draft<'_>,
+    settings: &Settings,
+    command: &SetMinerPreferences,
+) -> Result<Outcome, CommandError> {
+    let miner = &command.miner;
+    check_reason(&command.reason)?;
+    check_known(draft, miner)?;
+    check_threshold(settings, &draft.coin, command.payout_threshold_atomic)?;
+    check_scheme(settings, command.scheme)?;
+    let threshold_atomic = command.payout_threshold_atomic;
+    let before = draft.get_or_default(&key::preferences(miner))?;
+    if before.payout_threshold_atomic != threshold_atomic {
+        announce(draft, address_event(NoticeKind::ThresholdChanged, miner, threshold_atomic))?;
+    }
+    store_preferences(draft, miner, threshold_atomic, command.scheme())?;
+    let change = row::audit::Change::PreferencesSet(command.clone());
+    audit(draft, &command.reason, change)?;
+    Ok(Outcome::Done)
+}
+
+/// Replaces a miner's threshold if it equals `expected_atomic`. Returns whether it did.
+pub(crate) fn replace_threshold(
+    ledger: &mut Draft<'_>,
+    miner: &str,
+    expected_atomic: u64,
+    threshold_atomic: u64,
+) -> Result<bool, CommandError> {
+    let before = ledger.get_or_default(&key::preferences(miner))?;
+    let is_expected = before.payout_threshold_atomic == expected_atomic;
+    if is_expected {
+        store_preferences(ledger, miner, threshold_atomic, before.scheme())?;
+    }
+    Ok(is_expected)
+}
+
+fn store_preferences(
+    ledger: &mut Draft<'_>,
+    miner: &str,
+    payout_threshold_atomic: u64,
+    scheme: Scheme,
+) -> Result<(), CommandError> {
+    let record_key = key::preferences(miner);
+    if payout_threshold_atomic == 0 && scheme == Scheme::Unspecified {
+        ledger.delete(record_key);
+    } else {
+        let preferences = row::MinerPreferences {
+            payout_threshold_atomic,
+            scheme: scheme.into(),
+            changed_at_ms: ledger.time_ms,
+            author: ledger.author.to_owned(),
+        };
+        ledger.put(record_key, &preferences);
+    }
+    update_payable_index(ledger, miner)
+}
+
+/// Places or lifts a payout hold on an address.
+///
+/// A reserved payout to a held address is not signed, and the leader releases it. A signed payout
+/// still completes.
+pub(crate) fn hold(draft: &mut Draft<'_>, command: &HoldAddress) -> Result<Outcome, CommandError> {
+    let miner = &command.miner;
+    check_reason(&command.reason)?;
+    check_known(draft, miner)?;
+    let record_key = key::hold(miner);
+    if command.is_held {
+        if draft.get(&record_key)?.is_none() {
+            announce(draft, address_event(NoticeKind::PayoutHeld, miner, 0))?;
+        }
+        let hold = row::Hold {
+            reason: command.reason.clone(),
+            since_ms: draft.time_ms,
+            author: draft.author.to_owned(),
+        };
+        draft.put(record_key, &hold);
+    } else {
+        draft.delete(record_key);
+    }
+    update_payable_index(draft, miner)?;
+    let change = row::audit::Change::AddressHeld(command.clone());
+    audit(draft, &command.reason, change)?;
+    Ok(Outcome::Done)
+}
+
+/// Rejects a payee that is on hold.
+pub(crate) fn check_not_held(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    match draft.get(&key::hold(miner))? {
+        None => Ok(()),
+        Some(_) => Err(Rejection::AddressHeld(miner.to_owned()).into()),
+    }
+}
+
+/// Returns the miner's preferred scheme if it is currently offered.
+pub(crate) fn preferred_scheme(
+    draft: &Draft<'_>,
+    settings: &Settings,
+    miner: &str,
+) -> Result<Option<Scheme>, CommandError> {
+    let preferences = draft.get_or_default(&key::preferences(miner))?;
+    Ok(offered_scheme(&preferences, settings))
+}
+
+fn offered_scheme(preferences: &row::MinerPreferences, settings: &Settings) -> Option<Scheme> {
+    let scheme = preferences.scheme();
+    is_offered(settings, scheme).then_some(scheme)
+}
+
+/// Returns the preferred scheme if it is offered, and otherwise the pool's default.
+pub(crate) fn effective_scheme(preferences: &row::MinerPreferences, settings: &Settings) -> Scheme {
+    offered_scheme(preferences, settings).unwrap_or(settings.default_scheme())
+}
+
+/// Updates the miner's record and the balance index to reflect its preferences and hold.
+fn update_payable_index(draft: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    let preferences = draft.get_or_default(&key::preferences(miner))?;
+    let is_held = draft.get(&key::hold(miner))?.is_some();
+    let mut open = draft.open_miner(miner)?;
+    open.miner.payable_from_atomic = payable_from(&preferences, is_held);
+    draft.close_miner(open)
+}
+
+/// Requires a miner with accepted work, so that a mistyped address is rejected instead of stored.
+pub(crate) fn check_known(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    check_address(draft, "miner", miner)?;
+    match draft.get(&key::miner(miner))? {
+        Some(_) => Ok(()),
+        None => Err(Rejection::UnknownMiner(miner.to_owned()).into()),
+    }
+}
+
+fn check_threshold(
+    settings: &Settings,
+    coin: &CoinParams,
+    threshold_atomic: u64,
+) -> Result<(), Rejection> {
+    let min_atomic = settings.payout_threshold_atomic;
+    if threshold_atomic == 0 || (min_atomic..=coin.supply_max_atomic).contains(&threshold_atomic) {
+        return Ok(());
+    }
+    let problem = format!(
+        "must be between the pool's minimum payout of {} and {}, or 0 to use the pool's minimum",
+        coin.currency.amount(min_atomic),
+        coin.currency.amount(coin.supply_max_atomic)
+    );
+    Err(invalid("payout_threshold_atomic", problem))
+}
+
+fn check_scheme(settings: &Settings, scheme: i32) -> Result<(), Rejection> {
+    match Scheme::try_from(scheme) {
+        Ok(Scheme::Unspecified) => Ok(()),
+        Ok(scheme) if is_offered(settings, scheme) => Ok(()),
+        Ok(scheme) => Err(Rejection::SchemeNotOffered(scheme_name(scheme))),
+        Err(_) => Err(invalid("scheme", "is not supported by this version")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::command::Body;
+    use crate::state::{MemoryState, Overlay};
+    use crate::testing::{change_settings, credit_shares, sample_settings, sample_share};
+    use crate::{EntryContext, apply, compose};
+
+    fn prefer(scheme: Scheme) -> Body {
+        Body::SetMinerPreferences(SetMinerPreferences {
+            miner: "a".into(),
+            payout_threshold_atomic: 0,
+            scheme: scheme.into(),
+            reason: "test".into(),
+        })
+    }
+
+    fn preferred(state: &Overlay<'_>) -> Option<Scheme> {
+        let entry = EntryContext { index: 99, term: 1 };
+        let Ok(draft) = Draft::new(state, entry, 0, "test") else {
+            panic!("the default coin is missing");
+        };
+        let settings = draft.get_or_default(&key::settings()).unwrap();
+        preferred_scheme(&draft, &settings, "a").unwrap()
+    }
+
+    #[test]
+    fn preferred_scheme_applies_only_while_offered() {
+        let base = MemoryState::default();
+        let mut state = Overlay::new(&base);
+        let mut index = 0;
+        let mut run = |state: &mut Overlay<'_>, body| {
+            index += 1;
+            let entry = EntryContext { index, term: 1 };
+            apply(state, entry, &compose("test", 1, body)).unwrap()
+        };
+        run(&mut state, change_settings(sample_settings()));
+        run(&mut state, credit_shares(1, vec![sample_share("a", 1, 100)]));
+        assert_eq!(preferred(&state), None);
+        let outcome = run(&mut state, prefer(Scheme::Solo));
+        assert_eq!(outcome, Outcome::Done);
+        assert_eq!(preferred(&state), Some(Scheme::Solo));
+        let without = Settings { solo_offered: false, ..sample_settings() };
+        run(&mut state, change_settings(without));
+        assert_eq!(preferred(&state), None);
+        let rejected = Outcome::Rejected(Rejection::SchemeNotOffered("solo"));
+        assert_eq!(run(&mut state, prefer(Scheme::Solo)), rejected);
+    }
+}

@@ -1,0 +1,169 @@
+//! Records deliveries: the leader claims a notification before sending it and reports the result
+//! afterwards.
+//!
+//! A leader may crash in between. A claimed SMS leaves the outbox, so it is sent at most once. Any
+//! other notification becomes due again with the same ID and events, so it is sent at least once.
+
+use raftpool_proto::ledger::{Contact, ContactState, Notice, NoticeState};
+
+use super::contacts::{all_contacts, find, is_on, is_reachable};
+use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, replace};
+use super::{change_settings, sanitize_text};
+use crate::Outcome;
+use crate::check::invalid;
+use crate::command::{Channel, ClaimNotices, Delivery, NoteNotices, NoticeKind, NoticeResult};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::payouts::check_term;
+use crate::quota::{self, HOUR_MS};
+use crate::users::check::{check_count, check_id, require};
+use crate::version::has_security_rules;
+
+/// Maximum number of notifications per claim, and of results per command.
+pub const BATCH_MAX: usize = 100;
+
+/// Number of consecutive rejected deliveries that disable a contact.
+const REJECTIONS_MAX: u32 = 3;
+const DETAIL_BYTES_MAX: usize = 300;
+
+pub(crate) fn claim(
+    draft: &mut Draft<'_>,
+    command: &ClaimNotices,
+) -> Result<Outcome, CommandError> {
+    check_term(draft, command.term)?;
+    check_id("claim_id", command.claim_id)?;
+    check_count("notifications per claim", command.notice_ids.len(), BATCH_MAX)?;
+    require(command.lease_ms <= HOUR_MS, "lease_ms", "must be at most an hour")?;
+    let now_ms = draft.time_ms;
+    let is_due = |notification: &Notice| {
+        is_waiting(notification)
+            && notification.due_at_ms <= now_ms
+            && notification.claim_id != command.claim_id
+    };
+    for id in &command.notice_ids {
+        let Some(mut notification) = draft.view().notification(*id)?.filter(is_due) else {
+            continue;
+        };
+        let first = notification.facts.first();
+        let is_guaranteed = first.map_or(Ok(false), |event| is_guaranteed(draft, event))?;
+        if let Some(reason) = drop_reason(draft, &notification, is_guaranteed)? {
+            discard(draft, notification, reason)?;
+            continue;
+        }
+        let is_billable = notification.channel() == Channel::Sms && notification.tries == 0;
+        if is_billable
+            && !quota::sms_per_pool(command.sms_per_day_max).try_take(draft, quota::POOL)?
+        {
+            if is_guaranteed {
+                notification.due_at_ms = quota::next_day_ms(now_ms);
+                replace(draft, *id, Some(&notification))?;
+            } else {
+                discard(draft, notification, "the pool has used up its SMS of the day")?;
+            }
+            continue;
+        }
+        if notification.channel() == Channel::Sms {
+            notification.set_state(NoticeState::Unknown);
+        }
+        notification.tries = notification.tries.saturating_add(1);
+        notification.claim_id = command.claim_id;
+        notification.is_claimed = true;
+        notification.changed_at_ms = now_ms;
+        notification.due_at_ms = now_ms.saturating_add(command.lease_ms);
+        replace(draft, *id, Some(&notification))?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Returns the reason why a notification must no longer be sent, if any.
+fn drop_reason(
+    draft: &Draft<'_>,
+    notification: &Notice,
+    is_guaranteed: bool,
+) -> Result<Option<&'static str>, CommandError> {
+    if notification.sealed_contact.is_empty() {
+        let user = draft.view().user(notification.user_id)?;
+        if !user.is_some_and(|user| is_guaranteed || may_receive(&user, notification.kind())) {
+            return Ok(Some("the account is suspended or has lost its role"));
+        }
+        let settings = draft.view().notification_settings(notification.user_id)?;
+        let is_ours = |contact: &&Contact| contact.id == notification.contact_id;
+        let is_wanted =
+            match notification.kind() == NoticeKind::Security && has_security_rules(draft)? {
+                true => all_contacts(&settings).find(is_ours).is_some_and(is_reachable),
+                false => settings.contacts.iter().find(is_ours).is_some_and(is_on),
+            };
+        if !is_wanted {
+            return Ok(Some("the contact was switched off or removed"));
+        }
+    }
+    Ok(None)
+}
+
+pub(crate) fn record_results(
+    draft: &mut Draft<'_>,
+    command: &NoteNotices,
+) -> Result<Outcome, CommandError> {
+    check_count("delivery results per command", command.results.len(), BATCH_MAX)?;
+    for result in &command.results {
+        let state = match result.delivery() {
+            Delivery::Unspecified => {
+                return Err(invalid("delivery", "is not supported by this version").into());
+            }
+            Delivery::Sent => NoticeState::Sent,
+            Delivery::Retry | Delivery::Postponed => NoticeState::Waiting,
+            Delivery::Refused | Delivery::Gone | Delivery::Failed => NoticeState::Failed,
+            Delivery::Unknown => NoticeState::Unknown,
+        };
+        let notification = draft.view().notification(result.notice_id)?;
+        let Some(mut notification) =
+            notification.filter(|notification| is_applicable(notification, result))
+        else {
+            continue;
+        };
+        notification.set_state(state);
+        if state == NoticeState::Waiting {
+            notification.due_at_ms = result.retry_at_ms;
+        } else {
+            notification.sealed_contact.clear();
+        }
+        notification.is_claimed = false;
+        notification.changed_at_ms = draft.time_ms;
+        notification.detail = sanitize_text(&result.detail, DETAIL_BYTES_MAX);
+        replace(draft, notification.id, Some(&notification))?;
+        update_contact_state(draft, &notification, result.delivery())?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Returns whether a result should be applied. A late or repeated result must never requeue an SMS
+/// that may have been sent.
+fn is_applicable(notification: &Notice, result: &NoticeResult) -> bool {
+    match result.delivery() {
+        Delivery::Sent => notification.tries > 0 && notification.state() != NoticeState::Sent,
+        _ if notification.claim_id != result.claim_id => false,
+        Delivery::Postponed => is_waiting(notification),
+        _ => notification.is_claimed || is_waiting(notification),
+    }
+}
+
+fn update_contact_state(
+    draft: &mut Draft<'_>,
+    notification: &Notice,
+    delivery: Delivery,
+) -> Result<(), CommandError> {
+    change_settings(draft, notification.user_id, |draft, settings| {
+        if let Ok(contact) = find(settings, notification.contact_id) {
+            contact.refusals = match delivery {
+                Delivery::Sent => 0,
+                Delivery::Refused => contact.refusals.saturating_add(1),
+                _ => contact.refusals,
+            };
+            let is_in_use = is_on(contact) || (is_reachable(contact) && has_security_rules(draft)?);
+            if is_in_use && (delivery == Delivery::Gone || contact.refusals >= REJECTIONS_MAX) {
+                contact.set_state(ContactState::Bounced);
+            }
+        }
+        Ok(())
+    })
+}

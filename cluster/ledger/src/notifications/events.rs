@@ -1,0 +1,122 @@
+//! Address events. A payout or block queues one small record per followed address and is never
+//! rejected because of it. Followers are notified later, in steps.
+
+use raftpool_proto::ledger as row;
+use row::payout::End;
+
+use super::outbox::{change_totals, notify_user};
+use crate::check::hex;
+use crate::coin::CoinId;
+use crate::command::{Fact, NoticeKind, Payee};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::key::{self, Key};
+use crate::record::keys;
+use crate::users::addresses::{follows_in, owns};
+use crate::version::has_security_rules;
+
+/// Maximum number of queued events. Further events are dropped.
+const EVENTS_MAX: u64 = 100_000;
+/// A step ends after the event that brings it to this many users.
+const NOTIFIED_PER_STEP: usize = 64;
+
+pub(crate) fn address_event(kind: NoticeKind, miner: &str, amount_atomic: u64) -> Fact {
+    Fact { kind: kind.into(), miner: miner.to_owned(), amount_atomic, ..Fact::default() }
+}
+
+pub(crate) fn payout_sent(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
+    announce_payout(draft, payout, NoticeKind::PayoutSent, |payee| payee.transfer_atomic)
+}
+
+pub(crate) fn payout_failed(
+    draft: &mut Draft<'_>,
+    payout: &row::Payout,
+) -> Result<(), CommandError> {
+    announce_payout(draft, payout, NoticeKind::PayoutFailed, |payee| payee.debit_atomic)
+}
+
+fn announce_payout(
+    draft: &mut Draft<'_>,
+    payout: &row::Payout,
+    kind: NoticeKind,
+    amount: fn(&Payee) -> u64,
+) -> Result<(), CommandError> {
+    let transaction = match &payout.end {
+        Some(End::Confirmed(confirmed)) if has_security_rules(draft)? => hex(&confirmed.tx_hash),
+        _ => String::new(),
+    };
+    for payee in &payout.payees {
+        let event = Fact {
+            number: payout.id,
+            text: transaction.clone(),
+            ..address_event(kind, &payee.address, amount(payee))
+        };
+        announce(draft, event)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn block_found(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {
+    let event = Fact {
+        worker: Some(block.worker.clone()),
+        number: block.height,
+        ..address_event(NoticeKind::BlockFound, &block.miner, block.expected_atomic)
+    };
+    announce(draft, event)
+}
+
+/// Queues an event. Does nothing for an address without followers, and therefore nothing before
+/// version 3.
+pub(crate) fn announce(draft: &mut Draft<'_>, mut event: Fact) -> Result<(), CommandError> {
+    if keys(draft.state(), key::followers(&event.miner), 1)?.is_empty() {
+        return Ok(());
+    }
+    let mut outbox = draft.view().outbox()?;
+    if outbox.events < EVENTS_MAX {
+        outbox.events += 1;
+        outbox.last_id = outbox.last_id.saturating_add(1);
+        event.time_ms = draft.time_ms;
+        event.coin = draft.coin.id.field();
+        draft.put(key::event(outbox.last_id), &event);
+    } else {
+        outbox.dropped = outbox.dropped.saturating_add(1);
+    }
+    draft.put(key::outbox(), &outbox);
+    Ok(())
+}
+
+/// Turns the oldest events into notifications.
+pub(crate) fn process_events(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let read = |key: &[u8], event: Fact| Ok((Key::<Fact>::from_bytes(key.to_vec()), event));
+    let mut notified = 0;
+    for (key, event) in draft.view().page(key::events(), NOTIFIED_PER_STEP, read)? {
+        draft.delete(key);
+        change_totals(draft, |outbox| outbox.events = outbox.events.saturating_sub(1))?;
+        let coin = CoinId::new(event.coin);
+        notified += draft.in_coin(coin, |draft| notify_followers(draft, &event))?;
+        if notified >= NOTIFIED_PER_STEP {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Notifies the followers of an address in the draft's coin, and returns their number.
+fn notify_followers(draft: &mut Draft<'_>, event: &Fact) -> Result<usize, CommandError> {
+    let (coin, miner) = (draft.coin.id, &event.miner);
+    // The blocks found by a hidden address are not public.
+    let is_private = event.kind() == NoticeKind::BlockFound && draft.view().is_hidden(miner)?;
+    let followers = draft.view().users_in(key::followers(miner), usize::MAX)?;
+    let is_recipient =
+        |user: &&row::User| follows_in(user, coin, miner) && (!is_private || owns(user, miner));
+    for user in followers.iter().filter(is_recipient) {
+        let mut event = event.clone();
+        if let Some(worker) = &event.worker {
+            let user_worker = draft.view().user_worker(user, miner, worker)?;
+            event.group_id =
+                user_worker.and_then(|user_worker| user_worker.group_id).unwrap_or_default();
+        }
+        notify_user(draft, user, event)?;
+    }
+    Ok(followers.len())
+}

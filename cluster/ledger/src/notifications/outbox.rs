@@ -1,0 +1,336 @@
+//! Turns an event into one notification per subscribed contact, with merging and limits.
+//!
+//! A notification about a payment destination is guaranteed: it is never merged, no quota applies
+//! to it, and it reaches a suspended account. The changes that cause one are limited instead.
+
+use raftpool_proto::ledger::{
+    Contact, Notice, NoticeSettings, NoticeState, Outbox, Reference, User,
+};
+
+use super::contacts::{all_contacts, is_on, is_reachable};
+use super::{change_settings, is_mandatory, switch};
+use crate::check::invalid;
+use crate::command::{Channel, Fact, NoticeKind, Role, SecurityEvent, UserState};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::key::{self, Key};
+use crate::quota::{self, DAY_MS, HOUR_MS, Quota};
+use crate::users::policy;
+use crate::users::store::adjust_count;
+use crate::version::supported::ACCESS_VERSION;
+use crate::version::{has_security_rules, is_finalized};
+
+/// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
+pub const NOTIFICATIONS_MAX: u64 = 200_000;
+/// Additional capacity reserved for guaranteed notifications.
+const RESERVED_MAX: u64 = 50_000;
+/// Time for which a notification is kept, regardless of its state.
+pub const RETENTION_MS: u64 = 7 * DAY_MS;
+/// Maximum number of events listed in a notification. Further events are only counted.
+pub const EVENTS_PER_NOTIFICATION_MAX: usize = 10;
+
+/// Maximum number of SMS per user, category and day.
+const SMS_PER_DAY_MAX: u64 = 5;
+
+/// Notifies a user of a security event.
+pub(crate) fn warn(
+    draft: &mut Draft<'_>,
+    user: &User,
+    event: SecurityEvent,
+) -> Result<(), CommandError> {
+    notify_user(draft, user, policy::security_payload(event))
+}
+
+/// Queues a final message to each contact of a deleted user.
+pub(crate) fn report_deletion(
+    draft: &mut Draft<'_>,
+    user: &User,
+    settings: &NoticeSettings,
+) -> Result<(), CommandError> {
+    let event = Fact { time_ms: draft.time_ms, ..policy::security_payload(SecurityEvent::Deleted) };
+    for contact in all_contacts(settings).filter(|each| is_reachable(each)) {
+        let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
+            return count_dropped(draft);
+        };
+        let notification = Notice {
+            deleted_name: user.name.clone(),
+            sealed_contact: contact.sealed.clone(),
+            ..new_notification(draft, id, user.id, contact, NoticeKind::Security)
+        };
+        merge(draft, notification, &event)?;
+    }
+    Ok(())
+}
+
+/// Notifies a user of an event, subject to the user's rules. Never rejects the command.
+pub(crate) fn notify_user(
+    draft: &mut Draft<'_>,
+    user: &User,
+    mut event: Fact,
+) -> Result<(), CommandError> {
+    let kind = event.kind();
+    let is_guaranteed = is_guaranteed(draft, &event)?;
+    if !is_guaranteed && !may_receive(user, kind) {
+        return Ok(());
+    }
+    if event.time_ms == 0 {
+        event.time_ms = draft.time_ms;
+    }
+    change_settings(draft, user.id, |draft, settings| {
+        if kind == NoticeKind::Security && has_security_rules(draft)? {
+            let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
+            return contacts.filter(|each| is_reachable(each)).try_for_each(|contact| {
+                match is_guaranteed {
+                    true => enqueue_unmerged(draft, user.id, contact, &event),
+                    false => enqueue(draft, user.id, contact, kind, &event),
+                }
+            });
+        }
+        let worker = event.worker.as_deref();
+        let is_wanted = switch(settings, kind, &event.miner, Some(event.group_id), worker).is_on;
+        let contacts = settings.contacts.iter_mut().filter(|each| is_on(each));
+        for (position, contact) in contacts.enumerate() {
+            let is_forced = position == 0 && is_mandatory(kind);
+            if is_forced || (is_wanted && !contact.muted_kinds.contains(&event.kind)) {
+                enqueue(draft, user.id, contact, kind, &event)?;
+            }
+        }
+        Ok(())
+    })
+}
+
+/// Rejects a change that must be reported while the outbox is full. This leaves the reserved
+/// capacity for changes that cannot be rejected.
+pub(crate) fn check_capacity(ledger: &Draft<'_>) -> Result<(), CommandError> {
+    if ledger.view().outbox()?.waiting < NOTIFICATIONS_MAX {
+        return Ok(());
+    }
+    let problem = "cannot be changed while the pool's notification queue is full; try again later";
+    Err(invalid("destination", problem).into())
+}
+
+pub(super) fn is_guaranteed(ledger: &Draft<'_>, event: &Fact) -> Result<bool, CommandError> {
+    use SecurityEvent as E;
+    let is_about_destination = matches!(
+        event.security(),
+        E::DestinationChanged
+            | E::DestinationRemoved
+            | E::DestinationRestored
+            | E::DestinationAwaited
+            | E::DestinationSigned
+            | E::DestinationStopped
+            | E::DestinationKept
+    );
+    Ok(is_about_destination
+        && event.kind() == NoticeKind::Security
+        && is_finalized(ledger, ACCESS_VERSION)?)
+}
+
+/// Queues a notification without recording it as the contact's newest, so that nothing is merged
+/// into it.
+fn enqueue_unmerged(
+    ledger: &mut Draft<'_>,
+    user_id: u64,
+    contact: &Contact,
+    event: &Fact,
+) -> Result<(), CommandError> {
+    let Some(id) = allocate_id(ledger, NOTIFICATIONS_MAX + RESERVED_MAX)? else {
+        return count_dropped(ledger);
+    };
+    let notification =
+        Notice { coin: event.coin, ..new_notification(ledger, id, user_id, contact, event.kind()) };
+    merge(ledger, notification, event)
+}
+
+pub(super) fn may_receive(user: &User, kind: NoticeKind) -> bool {
+    user.state() == UserState::Active && (kind != NoticeKind::Alarm || user.role() != Role::None)
+}
+
+/// Merges an event into the contact's unsent notification of the same kind and coin, or queues a
+/// new one.
+fn enqueue(
+    draft: &mut Draft<'_>,
+    user_id: u64,
+    contact: &mut Contact,
+    kind: NoticeKind,
+    event: &Fact,
+) -> Result<(), CommandError> {
+    let now_ms = draft.time_ms;
+    // Amounts of different coins must not be added.
+    let slot = i32::from(kind) | (event.coin.cast_signed() << 16);
+    let newest = contact.newest_notices.get(&slot);
+    let due_at_ms = match (newest.map_or(Ok(None), |id| draft.view().notification(*id))?, kind) {
+        (Some(open), _) if is_waiting(&open) && open.tries == 0 => {
+            return merge(draft, open, event);
+        }
+        (Some(last), NoticeKind::PayoutSent) => {
+            now_ms.max(last.changed_at_ms.saturating_add(HOUR_MS))
+        }
+        (_, NoticeKind::Overflow) => quota::next_day_ms(now_ms),
+        _ => now_ms,
+    };
+    let quota_key = [&user_id.to_be_bytes()[..], &contact.channel.to_be_bytes()].concat();
+    if kind != NoticeKind::Overflow
+        && !quota_of(kind, contact.channel()).try_take(draft, &quota_key)?
+    {
+        return enqueue(draft, user_id, contact, NoticeKind::Overflow, event);
+    }
+    let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
+        return count_dropped(draft);
+    };
+    contact.newest_notices.insert(slot, id);
+    let notification = Notice {
+        due_at_ms,
+        coin: event.coin,
+        ..new_notification(draft, id, user_id, contact, kind)
+    };
+    merge(draft, notification, event)
+}
+
+/// Creates a notification that has no events and is due now.
+fn new_notification(
+    draft: &Draft<'_>,
+    id: u64,
+    user_id: u64,
+    contact: &Contact,
+    kind: NoticeKind,
+) -> Notice {
+    Notice {
+        id,
+        user_id,
+        contact_id: contact.id,
+        channel: contact.channel,
+        kind: kind.into(),
+        raised_at_ms: draft.time_ms,
+        due_at_ms: draft.time_ms,
+        ..Notice::default()
+    }
+}
+
+fn merge(
+    draft: &mut Draft<'_>,
+    mut notification: Notice,
+    event: &Fact,
+) -> Result<(), CommandError> {
+    match notification.facts.len() < EVENTS_PER_NOTIFICATION_MAX {
+        true => notification.facts.push(event.clone()),
+        false => notification.more = notification.more.saturating_add(1),
+    }
+    notification.amount_atomic = notification.amount_atomic.saturating_add(event.amount_atomic);
+    replace(draft, notification.id, Some(&notification))
+}
+
+fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
+    let quota = match kind {
+        NoticeKind::Alarm => quota::ALARM_NOTIFICATIONS,
+        NoticeKind::PayoutSent | NoticeKind::PayoutFailed | NoticeKind::BlockFound => {
+            quota::PAYOUT_NOTIFICATIONS
+        }
+        kind if is_mandatory(kind) => quota::SECURITY_NOTIFICATIONS,
+        _ => quota::WORKER_NOTIFICATIONS,
+    };
+    match channel {
+        Channel::Sms => quota.with_max(SMS_PER_DAY_MAX),
+        _ => quota,
+    }
+}
+
+/// Returns the ID for a new notification, evicting a finished one if needed. Returns `None` if
+/// waiting notifications fill the capacity.
+fn allocate_id(draft: &mut Draft<'_>, capacity: u64) -> Result<Option<u64>, CommandError> {
+    let outbox = draft.view().outbox()?;
+    if outbox.notices >= NOTIFICATIONS_MAX {
+        let ended = draft
+            .view()
+            .page(key::notifications_ended(), 1, |_, notification| Ok(notification.number))?;
+        match ended.first() {
+            Some(oldest) => replace(draft, *oldest, None)?,
+            None if outbox.notices >= capacity => return Ok(None),
+            None => {}
+        }
+    }
+    Ok(outbox.last_id.checked_add(1))
+}
+
+/// The only function that writes or deletes a notification. Also updates the indexes and totals.
+pub(crate) fn replace(
+    draft: &mut Draft<'_>,
+    id: u64,
+    after: Option<&Notice>,
+) -> Result<(), CommandError> {
+    let before = draft.get(&key::notice(id))?;
+    let before = before.as_ref();
+    match after {
+        Some(notification) => draft.put(key::notice(id), notification),
+        None => draft.delete(key::notice(id)),
+    }
+    let keys = |notification: Option<&Notice>| notification.map(index_keys).unwrap_or_default();
+    draft.reindex(id, keys(before), keys(after));
+    let waiting = |notification: Option<&Notice>| u64::from(notification.is_some_and(is_waiting));
+    change_totals(draft, |outbox| {
+        outbox.last_id = outbox.last_id.max(id);
+        outbox.notices =
+            adjust_count(outbox.notices, before.is_some().into(), after.is_some().into());
+        outbox.waiting = adjust_count(outbox.waiting, waiting(before), waiting(after));
+    })
+}
+
+pub(super) fn index_keys(notification: &Notice) -> Vec<Key<Reference>> {
+    let by_state = match is_waiting(notification) {
+        true => key::notice_due(notification.due_at_ms, notification.id),
+        false => key::notice_ended(notification.id),
+    };
+    vec![by_state, key::user_notice(notification.user_id, notification.id)]
+}
+
+pub(super) fn is_waiting(notification: &Notice) -> bool {
+    notification.state() == NoticeState::Waiting
+}
+
+pub(super) fn change_totals(
+    draft: &mut Draft<'_>,
+    change: impl FnOnce(&mut Outbox),
+) -> Result<(), CommandError> {
+    draft.change(key::outbox(), |outbox| {
+        change(outbox);
+        Ok(())
+    })
+}
+
+pub(super) fn count_dropped(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    change_totals(draft, |outbox| outbox.dropped = outbox.dropped.saturating_add(1))
+}
+
+/// Ends a notification without sending it.
+pub(super) fn discard(
+    draft: &mut Draft<'_>,
+    mut notification: Notice,
+    reason: &str,
+) -> Result<(), CommandError> {
+    notification.set_state(NoticeState::Dropped);
+    notification.is_claimed = false;
+    notification.sealed_contact.clear();
+    notification.detail = reason.to_owned();
+    notification.changed_at_ms = draft.time_ms;
+    replace(draft, notification.id, Some(&notification))
+}
+
+pub(crate) fn remove_expired(draft: &mut Draft<'_>, limit: usize) -> Result<(), CommandError> {
+    for id in draft.view().expired_notifications(draft.time_ms, limit)? {
+        replace(draft, id, None)?;
+    }
+    Ok(())
+}
+
+/// Drops all waiting notifications and events. Runs once, before the restored cluster serves
+/// requests.
+pub(crate) fn reset_after_restore(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    for notification in draft.view().due_notifications(u64::MAX, usize::MAX)? {
+        discard(draft, notification, "the pool was restored from a backup")?;
+    }
+    if draft.view().outbox()?.events > 0 {
+        draft.delete_all(key::events())?;
+        change_totals(draft, |outbox| outbox.events = 0)?;
+    }
+    Ok(())
+}

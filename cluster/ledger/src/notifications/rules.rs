@@ -1,0 +1,160 @@
+//! Notification rules, which enable kinds per address, group or worker, and quiet hours.
+
+use raftpool_proto::ledger::{NoticeSettings, User};
+
+use super::outbox::{is_waiting, replace};
+use super::{KINDS, change_settings, is_on_by_default};
+use crate::check::invalid;
+use crate::command::{Group, NoticeKind, NoticeRule, QuietHours, SetNoticeRules};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::groups::{group_position, workers};
+use crate::users::addresses::check_followed;
+use crate::users::check::{check_count, require};
+use crate::version::{has_security_rules, is_finalized};
+
+/// Maximum number of rules per user.
+pub const RULES_MAX: usize = 200;
+
+/// The command version from which a new account starts with a rule.
+const INITIAL_RULES_VERSION: u32 = 8;
+
+/// The effective setting for one kind and subject.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Switch {
+    pub is_on: bool,
+    /// Threshold for low work or rejected shares; 0 for other kinds.
+    pub percent: u32,
+}
+
+/// Resolves the most specific rule, in the order worker, group, address, user, default.
+pub fn switch(
+    settings: &NoticeSettings,
+    kind: NoticeKind,
+    miner: &str,
+    group_id: Option<u64>,
+    worker: Option<&str>,
+) -> Switch {
+    let specificity = |rule: &NoticeRule| match scope(rule) {
+        ("", None, 0) => Some(0),
+        (address, None, 0) => (address == miner).then_some(1),
+        (_, None, id) => (Some(id) == group_id).then_some(2),
+        (address, name, _) => (address == miner && name == worker).then_some(3),
+    };
+    let mut rules = [None; 4];
+    for rule in settings.rules.iter().filter(|rule| rule.kind() == kind) {
+        if let Some(level) = specificity(rule) {
+            rules[level] = Some(rule);
+        }
+    }
+    let narrowest_first = || rules.iter().rev().flatten();
+    let percent = narrowest_first().map(|rule| rule.percent).find(|percent| *percent > 0);
+    Switch {
+        is_on: narrowest_first().next().map_or(is_on_by_default(kind), |rule| rule.is_on),
+        percent: match kind {
+            NoticeKind::LowWork => percent.unwrap_or(50),
+            NoticeKind::Refusals => percent.unwrap_or(5),
+            _ => 0,
+        },
+    }
+}
+
+/// Enables "back online" for a new account. Changing the default would also affect existing
+/// accounts.
+pub(crate) fn set_initial(draft: &mut Draft<'_>, user_id: u64) -> Result<(), CommandError> {
+    if !is_finalized(draft, INITIAL_RULES_VERSION)? {
+        return Ok(());
+    }
+    change_settings(draft, user_id, |_, settings| {
+        settings.rules.push(NoticeRule {
+            kind: NoticeKind::WorkerBack.into(),
+            is_on: true,
+            ..NoticeRule::default()
+        });
+        Ok(())
+    })
+}
+
+pub(crate) fn set(
+    draft: &mut Draft<'_>,
+    user: &User,
+    command: &SetNoticeRules,
+) -> Result<(), CommandError> {
+    check_count("switches", command.set.len().max(command.remove.len()), RULES_MAX)?;
+    let groups = draft.view().groups(user.id)?;
+    let is_same = |a: &NoticeRule, b: &NoticeRule| a.kind == b.kind && scope(a) == scope(b);
+    change_settings(draft, user.id, |draft, settings| {
+        let rules = &mut settings.rules;
+        rules.retain(|known| {
+            !command.replaces_all && !command.remove.iter().any(|gone| is_same(known, gone))
+        });
+        for rule in &command.set {
+            check_rule(draft, user, &groups, rule)?;
+            rules.retain(|known| !is_same(known, rule));
+            rules.push(rule.clone());
+        }
+        Ok(check_count("switches", rules.len(), RULES_MAX)?)
+    })
+}
+
+pub(crate) fn set_quiet_hours(
+    draft: &mut Draft<'_>,
+    user_id: u64,
+    hours: QuietHours,
+) -> Result<(), CommandError> {
+    require(
+        hours.from_minute.max(hours.until_minute) < 24 * 60,
+        "quiet_hours",
+        "must be valid times of day",
+    )?;
+    change_settings(draft, user_id, |_, settings| {
+        settings.quiet_hours = (hours.from_minute != hours.until_minute).then_some(hours);
+        Ok(())
+    })?;
+    if !has_security_rules(draft)? {
+        return Ok(());
+    }
+    // Make postponed notifications due, so that the sender re-evaluates them against the new hours.
+    for mut notification in draft.view().user_notifications(user_id, None, usize::MAX)? {
+        let is_postponed =
+            is_waiting(&notification) && notification.tries == 0 && !notification.detail.is_empty();
+        if is_postponed && notification.due_at_ms > draft.time_ms {
+            notification.due_at_ms = draft.time_ms;
+            replace(draft, notification.id, Some(&notification))?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes the rules that refer to a deleted subject.
+pub(crate) fn remove_matching(
+    draft: &mut Draft<'_>,
+    user_id: u64,
+    is_obsolete: impl Fn(&NoticeRule) -> bool,
+) -> Result<(), CommandError> {
+    change_settings(draft, user_id, |_, settings| {
+        settings.rules.retain(|rule| !is_obsolete(rule));
+        Ok(())
+    })
+}
+
+fn scope(rule: &NoticeRule) -> (&str, Option<&str>, u64) {
+    (&rule.miner, rule.worker.as_deref(), rule.group_id)
+}
+
+fn check_rule(
+    draft: &Draft<'_>,
+    user: &User,
+    groups: &[Group],
+    rule: &NoticeRule,
+) -> Result<(), CommandError> {
+    require(KINDS.contains(&rule.kind()), "kind", "is not a configurable notification type")?;
+    require(rule.percent <= 100, "percent", "must be at most 100")?;
+    match scope(rule) {
+        ("", None, 0) => Ok(()),
+        ("", None, id) => Ok(group_position(groups, id).map(drop)?),
+        (miner, None, 0) => Ok(check_followed(user, miner)?),
+        (miner, Some(worker), 0) => workers::find(draft, user, miner, worker).map(drop),
+        _ => Err(invalid("group_id", "cannot be combined with an address or a worker").into()),
+    }
+}

@@ -1,0 +1,100 @@
+//! Queries for contacts, notification rules, the outbox and its history.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger::{Notice, NoticeSettings, Outbox, Reference, Report, User};
+
+use super::RETENTION_MS;
+use super::contacts::{drop_expired, is_on};
+use crate::command::UserState;
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::record::{damaged, each};
+use crate::state::Direction;
+
+impl LedgerView<'_> {
+    /// Returns a user's contacts, rules and quiet hours.
+    pub fn notification_settings(&self, user_id: u64) -> Result<NoticeSettings> {
+        let mut settings = self.load(key::notice_settings(user_id))?.unwrap_or_default();
+        drop_expired(&mut settings, self.time_ms()?);
+        Ok(settings)
+    }
+
+    /// Returns the active users with an enabled contact, ordered by ID and starting after `after`.
+    pub fn subscribers(
+        &self,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<(User, NoticeSettings)>> {
+        let mut found = Vec::new();
+        let range = key::notification_settings_after(after);
+        each(self.state, range, Direction::Ascending, |key, settings| {
+            if found.len() >= limit {
+                return Ok(ControlFlow::Break(()));
+            }
+            if settings.contacts.iter().any(is_on) {
+                let id = key::number_after_kind(key).ok_or_else(|| damaged("user key"))?;
+                let user = self.user(id)?.filter(|user| user.state() == UserState::Active);
+                found.extend(user.map(|user| (user, settings)));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(found)
+    }
+
+    /// Returns the outbox totals.
+    pub fn outbox(&self) -> Result<Outbox> {
+        Ok(self.load(key::outbox())?.unwrap_or_default())
+    }
+
+    pub fn notification(&self, id: u64) -> Result<Option<Notice>> {
+        self.load(key::notice(id))
+    }
+
+    /// Returns the waiting notifications that are due, most overdue first.
+    pub fn due_notifications(&self, now_ms: u64, limit: usize) -> Result<Vec<Notice>> {
+        self.page(key::notifications_due_until(now_ms), limit, |_, id| {
+            self.indexed_notification(id)
+        })
+    }
+
+    /// Returns a user's notifications with IDs below `before`, newest first.
+    pub fn user_notifications(
+        &self,
+        user_id: u64,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<Notice>> {
+        let range = key::user_notifications_below(user_id, before);
+        self.page_rev(range, limit, |_, id| self.indexed_notification(id))
+    }
+
+    /// Returns a user's unresolved reports for this view's coin, in key order.
+    pub fn reports(&self, user_id: u64) -> Result<Vec<Report>> {
+        let mut reports = self.reports_of_all_coins(user_id)?;
+        reports.retain(|report| report.coin == self.coin_id().field());
+        Ok(reports)
+    }
+
+    pub(super) fn reports_of_all_coins(&self, user_id: u64) -> Result<Vec<Report>> {
+        self.page(key::reports(user_id), usize::MAX, |_, report| Ok(report))
+    }
+
+    /// Returns the IDs of notifications that are past their retention period.
+    pub(crate) fn expired_notifications(&self, now_ms: u64, limit: usize) -> Result<Vec<u64>> {
+        let mut ids = Vec::new();
+        each(self.state, key::notifications(), Direction::Ascending, |_, notification| {
+            if ids.len() >= limit || now_ms.saturating_sub(notification.raised_at_ms) < RETENTION_MS
+            {
+                return Ok(ControlFlow::Break(()));
+            }
+            ids.push(notification.id);
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(ids)
+    }
+
+    fn indexed_notification(&self, id: Reference) -> Result<Notice> {
+        self.notification(id.number)?.ok_or_else(|| damaged("indexed notification"))
+    }
+}

@@ -1,0 +1,111 @@
+//! Restarts a ledger as that of a new cluster, from a backup or from the state that survived the
+//! loss of a majority.
+//!
+//! The restored ledger lacks later history, so anything closed or revoked since then is valid
+//! again. All owner sessions are ended: they last only half an hour, and an owner just signs again.
+//! Tokens are kept, because revoking them would stop every legitimate miner. Instead the time of
+//! the restored state is recorded, so that owners and operators can find the tokens to review.
+//!
+//! Users lose their sessions, API tokens and links. Pending notifications are dropped, because they
+//! may have been sent already.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger as row;
+
+use crate::check::check_reason;
+use crate::command::{BeginAnew, PausePayouts};
+use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::{each, text};
+use crate::state::Direction;
+use crate::version::raise;
+use crate::version::supported::COMMAND_VERSION;
+use crate::{Outcome, key, notifications, owners, payouts, sales, users};
+
+/// Details of a restore of the ledger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RestoreInfo {
+    /// Ledger time of the restore.
+    pub time_ms: u64,
+    /// Ledger time up to which history is complete. Anything revoked later is valid again.
+    pub kept_until_ms: u64,
+    pub reason: String,
+}
+
+impl RestoreInfo {
+    /// Returns whether an item created at this time predates the restored state, so that its
+    /// revocation may have been lost.
+    pub fn is_after(&self, created_at_ms: u64) -> bool {
+        created_at_ms <= self.kept_until_ms
+    }
+}
+
+pub(crate) fn begin(draft: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcome, CommandError> {
+    let version = command.version;
+    if version > COMMAND_VERSION {
+        return Err(CommandError::Fatal(ApplyError::UnknownVersion { version }));
+    }
+    check_reason(&command.reason)?;
+    users::invalidate_all_credentials(draft)?;
+    notifications::outbox::reset_after_restore(draft)?;
+    raise(draft, version, &command.reason)?;
+    draft.in_each_coin(|draft| restore_coin(draft, &command.reason))?;
+    Ok(Outcome::Done)
+}
+
+fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError> {
+    let before = draft.get_or_default(&key::head())?;
+    end_sessions(draft)?;
+    // Guarantee P3. A restore pauses the default coin with a separate command, but cannot know
+    // which other coins the log will add before it.
+    if !draft.coin.id.is_default() {
+        let pause = PausePayouts {
+            paused: true,
+            reason: format!("{reason}; the ledger must be reconciled with the chain"),
+            until_reconciled: true,
+            ..PausePayouts::default()
+        };
+        payouts::pause(draft, &pause)?;
+    }
+    sales::restore::begin(draft, before.time_ms, reason)?;
+    let last_restore = row::Beginning {
+        index: draft.entry.index,
+        time_ms: draft.time_ms,
+        kept_until_ms: before.time_ms,
+        author: draft.author.to_owned(),
+        reason: reason.to_owned(),
+    };
+    draft.put(key::beginning(), &last_restore);
+    Ok(())
+}
+
+/// Only sessions from the last hour can be open, so few records change regardless of the number of
+/// owners.
+fn end_sessions(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let now_ms = draft.time_ms;
+    let mut changed = Vec::new();
+    each(draft.state(), key::owners(), Direction::Ascending, |key, mut owner| {
+        if owners::close_all(&mut owner, now_ms) {
+            changed.push((text(key::text_after_kind(key))?, owner));
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    for (address, owner) in changed {
+        draft.put(key::owner(&address), &owner);
+    }
+    Ok(())
+}
+
+impl LedgerView<'_> {
+    /// Returns the latest restore from a backup or after the loss of a majority, if any.
+    pub fn last_restore(&self) -> ViewResult<Option<RestoreInfo>> {
+        let last_restore = self.load(key::beginning())?;
+        Ok(last_restore.map(|last_restore| RestoreInfo {
+            time_ms: last_restore.time_ms,
+            kept_until_ms: last_restore.kept_until_ms,
+            reason: last_restore.reason,
+        }))
+    }
+}

@@ -1,0 +1,56 @@
+//! Silent ledger corruption, as caused by a flipped bit.
+
+use prost::Message;
+
+use crate::record::load;
+use crate::state::Overlay;
+use crate::{StateError, key};
+
+/// Makes the ledger's digest diverge permanently, regardless of later commands or repeated calls.
+/// All records stay readable.
+pub fn corrupt_digest(state: &mut Overlay<'_>) -> Result<(), StateError> {
+    let mut head = load(&*state, &key::head())?.unwrap_or_default();
+    // Hash the digest, because flipping the same bit twice would restore it.
+    head.digest = blake3::hash(&head.digest).as_bytes().to_vec();
+    state.put(key::head().into_bytes(), head.encode_to_vec());
+    Ok(())
+}
+
+/// Corrupts a miner's record, so that any command that changes it violates invariant L7.
+pub fn corrupt_miner(state: &mut Overlay<'_>, address: &str) -> Result<(), StateError> {
+    if let Some(mut miner) = load(&*state, &key::miner(address))? {
+        miner.paid_atomic = u64::from(u32::MAX);
+        state.put(key::miner(address).into_bytes(), miner.encode_to_vec());
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::Command;
+    use crate::reader::LedgerView;
+    use crate::state::MemoryState;
+    use crate::testing::{change_settings, sample_settings};
+    use crate::{EntryContext, apply, compose};
+
+    fn digest(state: &Overlay<'_>) -> [u8; 32] {
+        LedgerView::new(state).digest().unwrap()
+    }
+
+    #[test]
+    fn corrupted_digest_never_converges() {
+        let base = MemoryState::default();
+        let (mut intact, mut corrupted) = (Overlay::new(&base), Overlay::new(&base));
+        for index in 1..10 {
+            let command: Command = compose("test", index, change_settings(sample_settings()));
+            let entry = EntryContext { index, term: 1 };
+            apply(&mut intact, entry, &command).unwrap();
+            apply(&mut corrupted, entry, &command).unwrap();
+            if index % 3 == 0 {
+                corrupt_digest(&mut corrupted).unwrap();
+            }
+            assert_eq!(digest(&intact) == digest(&corrupted), index < 3, "entry {index}");
+        }
+    }
+}

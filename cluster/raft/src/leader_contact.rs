@@ -1,0 +1,101 @@
+//! Tracks contact with the leader and the current members. A node checks both before it accepts
+//! requests from peers.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use openraft::Instant as _;
+use openraft::type_config::async_runtime::watch::WatchReceiver;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::divergence::MembershipView;
+use crate::member_registry::MemberStatus;
+use crate::network::ANY_NODE;
+use crate::node::RaftNode;
+
+/// Timeout for asking the seeds whether a peer may add this node. It also delays that peer's
+/// request.
+const SEEDS_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// The leader that last contacted this node, and the time of that contact.
+#[derive(Debug)]
+pub(crate) struct LeaderContact {
+    last: Mutex<(Option<u64>, Instant)>,
+}
+
+impl LeaderContact {
+    /// Creates a tracker that treats the current time as the last contact.
+    pub(crate) fn new() -> Self {
+        Self { last: Mutex::new((None, Instant::now())) }
+    }
+}
+
+impl RaftNode {
+    /// Updates the known members from the Raft metrics.
+    pub(crate) fn refresh_members(&self) {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let committed = &metrics.committed_membership_config;
+        self.registry.update(&metrics.membership_config, committed);
+    }
+
+    /// Records contact from a leader that Raft has accepted.
+    pub(crate) fn record_leader_contact(&self, leader: u64) {
+        *self.leader_contact.last.lock() = (Some(leader), Instant::now());
+    }
+
+    /// Returns the time since the last contact with a leader. On the leader, an acknowledgement by
+    /// a majority counts as contact.
+    pub(crate) fn time_since_leader_contact(&self) -> Duration {
+        let acked = {
+            let metrics = self.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            metrics.last_quorum_acked.map(|acked| acked.elapsed())
+        };
+        let since_contact = self.leader_contact.last.lock().1.elapsed();
+        acked.map_or(since_contact, |acked| acked.min(since_contact))
+    }
+
+    /// Returns the leader if it is a member and there was recent contact. It may be this node.
+    pub(crate) fn known_leader(&self) -> Option<u64> {
+        let own_id = self.config.identity.node_id;
+        let leader = match self.is_leader() {
+            true => own_id,
+            false => self.leader_contact.last.lock().0?,
+        };
+        // A sole voter needs no acknowledgements.
+        let is_alone = leader == own_id && self.raft.voter_ids().eq([own_id]);
+        let is_recent = is_alone
+            || self.time_since_leader_contact() <= self.config.timing.leader_loss_timeout();
+        let is_member = self.registry.status(leader) == MemberStatus::Member;
+        (is_recent && is_member).then_some(leader)
+    }
+
+    /// Checks with the seeds that `by` is a member, so that a non-member cannot add a node that has
+    /// no membership yet. Succeeds if no seed responds, because there is no way to check.
+    pub(crate) async fn check_admission(&self, by: u64) -> Result<(), String> {
+        let request = self.config.seeds().iter().map(|seed| async move {
+            let request = self.query_status((ANY_NODE, seed));
+            let response = tokio::time::timeout(SEEDS_TIMEOUT, request).await.ok()?;
+            response.ok().filter(|status| !status.members.is_empty())
+        });
+        let responses = join_all(request).await;
+        let newest = responses.into_iter().flatten();
+        let Some(newest) = newest.max_by_key(|status| status.members_index) else {
+            return Ok(());
+        };
+        let own_id = self.config.identity.node_id;
+        let ids: Vec<_> = newest.members.iter().map(|member| member.node_id).collect();
+        let is_removed = MembershipView::from_status(&newest).removal_of(by).is_some();
+        if is_removed || !ids.contains(&by) {
+            return Err(format!(
+                "node {by} is trying to add node {own_id}, but node {} reports that it is not a \
+                 member",
+                newest.node_id
+            ));
+        }
+        self.registry.adopt_reported_members(ids.into_iter(), newest.ids_up_to);
+        Ok(())
+    }
+}

@@ -1,0 +1,147 @@
+//! Node-to-node requests outside consensus: status queries, and opaque requests from other crates.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_store::Checkpoint;
+
+use crate::membership::Member;
+use crate::network::{Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, peer};
+use crate::node::RaftNode;
+use crate::version::effective_version;
+
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Handles application requests from other nodes.
+pub trait PeerService: Send + Sync + 'static {
+    /// Handles a member's request. The payloads are opaque to this crate.
+    ///
+    /// The error is the reason for a rejection, and is sent to the caller.
+    fn handle_request(
+        &self,
+        from_node: u64,
+        request: Bytes,
+    ) -> BoxFuture<'_, Result<Bytes, String>>;
+}
+
+/// The status that a node reports about itself.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeStatus {
+    /// "leader", "follower", "candidate", "learner" or "stopped".
+    pub role: String,
+    pub term: u64,
+    /// The leader, if the node knows one.
+    pub leader_id: Option<u64>,
+    /// Last log index, or 0 if the log is empty.
+    pub last_log_index: u64,
+    /// Last applied index, or 0 if nothing is applied.
+    pub applied_index: u64,
+    /// Newest command format that the node can apply.
+    pub command_format: u32,
+    /// Newest command version that the node supports.
+    pub command_version: u32,
+    /// The finalized command version, as of the node's applied index.
+    pub finalized_version: u32,
+    /// The latest ledger digests, oldest first.
+    pub checkpoints: Vec<Checkpoint>,
+}
+
+impl RaftNode {
+    /// Registers the handler for requests from other nodes. Only the first call has an effect.
+    pub fn serve_peers(&self, service: Arc<dyn PeerService>) {
+        if self.service.set(service).is_err() {
+            tracing::error!("peer service is already registered");
+        }
+    }
+
+    /// Sends `request` to another member's [`PeerService`] and returns its response.
+    pub async fn call_peer(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> Result<Bytes, PeerRpcError> {
+        let Some(address) = self.address_of(node_id) else {
+            let reason = format!("node {node_id} is not a member");
+            return Err(PeerRpcError::NotSent(reason));
+        };
+        let (peer, message) = ((node_id, address.as_str()), peer::AskRequest { request });
+        let channels = self.channels()?;
+        let call = channels.call(peer, Purpose::Service, timeout, message, PeerClient::ask);
+        Ok(call.await?.response)
+    }
+
+    /// Returns the IDs of all other members in ascending order.
+    pub fn other_members(&self) -> Vec<u64> {
+        let own_id = self.config.identity.node_id;
+        let stored = self.stored_membership();
+        let ids = stored.membership().nodes().map(|(node_id, _)| *node_id);
+        ids.filter(|node_id| *node_id != own_id).collect()
+    }
+
+    /// Returns each member with its self-reported status, or the reason why the query failed.
+    ///
+    /// The member list is the leader's, if the leader is reachable.
+    pub async fn member_statuses(&self) -> Vec<(Member, Result<NodeStatus, String>)> {
+        let members = self.members().await;
+        let query = members.iter().map(|member| self.member_status(member));
+        let responses = join_all(query).await;
+        members.into_iter().zip(responses).collect()
+    }
+
+    async fn member_status(&self, member: &Member) -> Result<NodeStatus, String> {
+        let status = match member.node_id == self.config.identity.node_id {
+            true => self.status_message(),
+            false => {
+                let address = self.registry.dial_address(member.node_id, &member.address);
+                let query = self.query_status((member.node_id, &address)).await;
+                query.map_err(|error| error.to_string())?
+            }
+        };
+        Ok(NodeStatus {
+            term: status.term,
+            leader_id: Some(status.leader_id).filter(|leader| *leader != 0),
+            last_log_index: status.last_log_index,
+            applied_index: status.applied_index,
+            command_format: status.command_format,
+            command_version: effective_version(status.command_version),
+            finalized_version: effective_version(status.finalized_version),
+            checkpoints: checkpoints_of(&status),
+            role: status.role,
+        })
+    }
+
+    /// Requests a node's status.
+    pub(crate) async fn query_status(
+        &self,
+        peer: (u64, &str),
+    ) -> Result<peer::StatusResponse, PeerRpcError> {
+        let message = peer::StatusRequest {};
+        self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status).await
+    }
+
+    /// Calls another node over the [`Purpose::Forward`] channel.
+    pub(crate) async fn forward<Q, A>(
+        &self,
+        peer: (u64, &str),
+        timeout: Duration,
+        message: Q,
+        method: impl Method<Q, A>,
+    ) -> Result<A, PeerRpcError> {
+        self.channels()?.call(peer, Purpose::Forward, timeout, message, method).await
+    }
+
+    pub(crate) fn channels(&self) -> Result<&Channels, PeerRpcError> {
+        let standalone = || PeerRpcError::NotSent("this node is standalone".to_owned());
+        self.channels.as_deref().ok_or_else(standalone)
+    }
+
+    fn address_of(&self, node_id: u64) -> Option<String> {
+        let stored = self.stored_membership();
+        let node = stored.membership().get_node(&node_id)?;
+        Some(self.registry.dial_address(node_id, &node.peer_address))
+    }
+}

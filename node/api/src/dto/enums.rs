@@ -1,0 +1,424 @@
+//! String enums in API responses: those defined by the API, and those that wrap ledger enums.
+
+use raftpool_ledger::command::{
+    BonusPeriod, NetworkFeePayer, Provider, Registration, Role as OperatorRole, SaleState, Scheme,
+    SecondFactorRule,
+};
+use raftpool_ledger::operators::role_name;
+use raftpool_ledger::reserve::ReserveLevel;
+use raftpool_ledger::sales::{PROVIDERS, provider_name, state_name};
+use raftpool_ledger::series::Step;
+use raftpool_ledger::settings::SCHEMES;
+use raftpool_ledger::view::{BlockStatus, EntryKind, PayoutStatus, entry_kind_name, scheme_name};
+
+use super::open_enum::{ApiEnum, OpenEnum};
+
+/// Declares API enums, each with its OpenAPI schema name.
+macro_rules! api_enums {
+    ($($(#[doc = $doc:literal])+ $set:ident as $document:literal {
+        $($(#[doc = $about:literal])* $item:ident = $word:literal,)+
+    })+) => {$(
+        $(#[doc = $doc])+
+        #[allow(missing_docs)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum $set {
+            $($(#[doc = $about])* $item,)+
+        }
+
+        impl ApiEnum for $set {
+            const NAME: &'static str = $document;
+            const DESCRIPTION: &'static str = concat!($($doc),+);
+
+            fn all() -> impl Iterator<Item = Self> {
+                [$(Self::$item),+].into_iter()
+            }
+
+            fn wire_name(self) -> &'static str {
+                match self {
+                    $(Self::$item => $word,)+
+                }
+            }
+        }
+    )+};
+}
+
+api_enums! {
+    /// Status of a found block.
+    BlockState as "BlockState" {
+        /// Found; the chain may still drop it.
+        Maturing = "maturing",
+        /// Paid by the chain for good.
+        Settled = "settled",
+        /// Given up.
+        Orphaned = "orphaned",
+    }
+    /// Status of a payout. `released` means that it was cancelled before it was signed.
+    PayoutStage as "PayoutStage" {
+        /// Taken from balances; nothing is signed.
+        Reserved = "reserved",
+        /// Signed; it is being sent, or waits to be final.
+        Signed = "signed",
+        /// Executed by the chain for good.
+        Confirmed = "confirmed",
+        /// Given back before anything was signed.
+        Released = "released",
+        /// Given up after it was signed.
+        Abandoned = "abandoned",
+    }
+    /// The type of a public incident.
+    IncidentKind as "IncidentKind" {
+        /// Nobody is paid until payouts are resumed.
+        PayoutsPaused = "payouts_paused",
+        /// Payouts go on.
+        PayoutsResumed = "payouts_resumed",
+        /// Restored books were compared with the chain, so that payouts may be resumed.
+        PayoutsReconciled = "payouts_reconciled",
+        /// A payout was undone before it was signed, and its balances given back.
+        PayoutRejected = "payout_rejected",
+        /// A payout was given up although it was signed.
+        PayoutAbandoned = "payout_abandoned",
+        /// The rules of the pool were changed.
+        SettingsChanged = "settings_changed",
+    }
+    /// The type of a manual change.
+    ChangeKind as "ChangeKind" {
+        SettingsChanged = "settings_changed",
+        BrandingChanged = "branding_changed",
+        PayoutsPaused = "payouts_paused",
+        PayoutsResumed = "payouts_resumed",
+        PayoutsReconciled = "payouts_reconciled",
+        PayoutApproved = "payout_approved",
+        PayoutRejected = "payout_rejected",
+        PayoutAbandoned = "payout_abandoned",
+        PayoutReleased = "payout_released",
+        AddressHeld = "address_held",
+        AddressNotHeld = "address_not_held",
+        PreferencesSet = "preferences_set",
+        TokenMade = "token_made",
+        TokenRevoked = "token_revoked",
+        TokenRequired = "token_required",
+        TokenNotRequired = "token_not_required",
+        BanLifted = "ban_lifted",
+        BlockAcknowledged = "block_acknowledged",
+        BlockConfirmed = "block_confirmed",
+        BlockDistributed = "block_distributed",
+        BlockDiscarded = "block_discarded",
+        FundsMoved = "funds_moved",
+        MoveReversed = "move_reversed",
+        BalancesImported = "balances_imported",
+        ImportUndone = "import_undone",
+        TimeRewound = "time_rewound",
+        GatewayChanged = "gateway_changed",
+        PriceSet = "price_set",
+        PriceAccepted = "price_accepted",
+        PriceCleared = "price_cleared",
+        WorkerBanned = "worker_banned",
+        AddressBanned = "address_banned",
+        NetworkBanned = "network_banned",
+        AccountCreated = "account_created",
+        OperatorInvited = "operator_invited",
+        InvitationRevoked = "invitation_revoked",
+        AccountActivated = "account_activated",
+        AccountSuspended = "account_suspended",
+        AccountUnlocked = "account_unlocked",
+        AccountLoggedOut = "account_logged_out",
+        AccountDeleted = "account_deleted",
+        RoleSet = "role_set",
+        FactorsRemoved = "factors_removed",
+        PasswordSet = "password_set",
+        PayeeConfirmed = "payee_confirmed",
+        FactorsChanged = "factors_changed",
+    }
+    /// The type of a ban that applies on one node only.
+    BanKind as "BanKind" {
+        Worker = "worker",
+        Ip = "ip",
+    }
+    /// The reason that a miner with a balance would be excluded from a payout.
+    LeftOutReason as "LeftOutReason" {
+        BelowThreshold = "below_threshold",
+        Held = "held",
+        /// The day's payouts have taken as much as they may.
+        DailyLimit = "daily_limit",
+        /// The wallet has refused it of late.
+        Quarantined = "quarantined",
+        /// The network's fee would take too much of it.
+        FeeTooHigh = "fee_too_high",
+        PoolItself = "pool_itself",
+        /// The payout has as many payees as it may.
+        NoRoom = "no_room",
+        /// The plan left it out for another reason.
+        NotPlanned = "not_planned",
+        /// The address is paid through a payment gateway.
+        Gateway = "gateway",
+    }
+    /// The criterion by which miners are ranked.
+    Ranking as "Ranking" {
+        Hashrate = "hashrate",
+        Window = "window",
+        Paid = "paid",
+    }
+    /// The reason that the client must fetch all data again.
+    ResetReason as "ResetReason" {
+        /// The client's place is too far back.
+        TooOld = "too_old",
+        /// This node has not come that far.
+        TooNew = "too_new",
+        /// The client has not read for a minute.
+        TooSlow = "too_slow",
+    }
+    /// Drain phase of a node: `asking` (checking whether it may drain), `waiting` (waiting for load
+    /// balancers and DNS resolvers), `leaving` (disconnecting miners) or `drained`.
+    DrainPhase as "DrainPhaseName" {
+        Asking = "asking",
+        Waiting = "waiting",
+        Leaving = "leaving",
+        Drained = "drained",
+    }
+    /// Mining protocol.
+    Protocol as "ProtocolName" {
+        Stratum = "stratum",
+        Xatum = "xatum",
+        Getwork = "getwork",
+    }
+    /// Whether miner connections use TLS.
+    Encryption as "EncryptionName" {
+        Plain = "plain",
+        Tls = "tls",
+        Both = "both",
+    }
+    /// State of a worker: `ok` (online), `low` (below half of its usual hashrate), `offline` (no
+    /// accepted share for 5 to 15 minutes, depending on its share rate, and for at least 20 share
+    /// intervals) or `banned` (its shares are temporarily rejected).
+    WorkerState as "WorkerStateName" {
+        /// It works.
+        Ok = "ok",
+        /// It works at less than half of its usual speed.
+        Low = "low",
+        /// It has stopped submitting shares.
+        Offline = "offline",
+        /// The pool takes none of its shares for the time being.
+        Banned = "banned",
+    }
+    /// Cause of a rejection whose error code has several.
+    ProblemReason as "ProblemReason" {
+        NameTaken = "name_taken",
+        RegistrationClosed = "registration_closed",
+        AccountPending = "account_pending",
+        AccountSuspended = "account_suspended",
+        AlreadyExists = "already_exists",
+        LimitReached = "limit_reached",
+        DailyLimitReached = "daily_limit_reached",
+        CodeExpired = "code_expired",
+        NotOwned = "not_owned",
+        UnknownMiner = "unknown_miner",
+        RecoveryTooNew = "recovery_too_new",
+        OperatorAccount = "operator_account",
+        OperatorFactorRequired = "operator_factor_required",
+        OperatorFactorPending = "operator_factor_pending",
+    }
+    /// Role of a node in the cluster.
+    Role as "RoleName" {
+        Leader = "leader",
+        Follower = "follower",
+        Candidate = "candidate",
+        Learner = "learner",
+        Stopped = "stopped",
+        Unreachable = "unreachable",
+    }
+}
+
+/// Exposes ledger enums in the API, each with its OpenAPI schema name.
+macro_rules! ledger_enums {
+    ($($(#[doc = $doc:literal])+ $name:ident of $set:ty: $all:expr, $word:path;)+) => {$(
+        $(#[doc = $doc])+
+        pub type $name = OpenEnum<$set>;
+
+        impl ApiEnum for $set {
+            const NAME: &'static str = stringify!($name);
+            const DESCRIPTION: &'static str = concat!($($doc),+);
+
+            fn all() -> impl Iterator<Item = Self> {
+                $all
+            }
+
+            fn wire_name(self) -> &'static str {
+                $word(self)
+            }
+        }
+    )+};
+}
+
+ledger_enums! {
+    /// A reward scheme.
+    SchemeName of Scheme: SCHEMES.into_iter(), scheme_name;
+    /// The party that pays the network fee of payouts.
+    FeePayer of NetworkFeePayer:
+        [NetworkFeePayer::Miners, NetworkFeePayer::Pool].into_iter(), payer_name;
+    /// Funding level of the reserve.
+    ReserveLevelName of ReserveLevel: [
+        ReserveLevel::Safe,
+        ReserveLevel::Low,
+        ReserveLevel::Exhausted,
+        ReserveLevel::Stopped,
+    ].into_iter(), level_name;
+    /// The type of a journal entry.
+    EntryKindName of EntryKind: ENTRY_KINDS.into_iter(), entry_kind_name;
+    /// Interval length of a time series.
+    StepName of Step: Step::ALL.into_iter(), step_name;
+    /// An operator role. Each role includes the permissions of the roles listed before it.
+    OperatorRoleName of OperatorRole: [
+        OperatorRole::Viewer,
+        OperatorRole::Support,
+        OperatorRole::Cashier,
+        OperatorRole::Owner,
+    ].into_iter(), role_name;
+    /// Who may make an account: everybody, whom an operator approves, or nobody.
+    RegistrationName of Registration:
+        [Registration::Open, Registration::Approved, Registration::Closed].into_iter(),
+        registration_name;
+    /// Whether operators need a second factor.
+    SecondFactorRuleName of SecondFactorRule:
+        [SecondFactorRule::Auto, SecondFactorRule::Required, SecondFactorRule::Optional].into_iter(),
+        second_factor_rule_name;
+    /// Bonus period, in UTC: a week from Monday to Sunday, or a calendar month.
+    BonusPeriodName of BonusPeriod: [BonusPeriod::Week, BonusPeriod::Month].into_iter(), period_name;
+    /// A payment provider.
+    ProviderName of Provider: PROVIDERS.into_iter(), provider_name;
+    /// Status of a sale. An `unknown` sale waits for an operator; the coins of a `returned` or
+    /// `reversed` sale are back in the balance.
+    SaleStateName of SaleState: [
+        SaleState::Reserved,
+        SaleState::Sending,
+        SaleState::Sent,
+        SaleState::Unknown,
+        SaleState::Paid,
+        SaleState::Returned,
+        SaleState::Reversed,
+    ].into_iter(), state_name;
+}
+
+/// Status of a found block.
+pub type BlockStateName = OpenEnum<BlockState>;
+/// Status of a payout.
+pub type PayoutStageName = OpenEnum<PayoutStage>;
+/// The type of a public incident.
+pub type IncidentName = OpenEnum<IncidentKind>;
+/// The type of a manual change.
+pub type ChangeName = OpenEnum<ChangeKind>;
+/// The type of a ban that applies on one node only.
+pub type BanKindName = OpenEnum<BanKind>;
+/// The reason that a miner with a balance would be excluded from a payout.
+pub type LeftOutName = OpenEnum<LeftOutReason>;
+/// The criterion by which miners are ranked.
+pub type RankingName = OpenEnum<Ranking>;
+/// The reason that the client must fetch all data again.
+pub type ResetReasonName = OpenEnum<ResetReason>;
+/// Drain phase of a node.
+pub type DrainPhaseName = OpenEnum<DrainPhase>;
+/// Mining protocol.
+pub type ProtocolName = OpenEnum<Protocol>;
+/// Whether miner connections use TLS.
+pub type EncryptionName = OpenEnum<Encryption>;
+/// State of a worker.
+pub type WorkerStateName = OpenEnum<WorkerState>;
+/// Cause of a rejection whose error code has several.
+pub type ProblemReasonName = OpenEnum<ProblemReason>;
+/// Role of a node in the cluster.
+pub type RoleName = OpenEnum<Role>;
+
+pub(crate) const ENTRY_KINDS: [EntryKind; 22] = [
+    EntryKind::BlockFound,
+    EntryKind::BlockSettled,
+    EntryKind::BlockDistributed,
+    EntryKind::BlockOrphaned,
+    EntryKind::BlockReopened,
+    EntryKind::WorkPaid,
+    EntryKind::PayoutReserved,
+    EntryKind::PayoutConfirmed,
+    EntryKind::PayoutReleased,
+    EntryKind::PayoutAbandoned,
+    EntryKind::PayoutReconciled,
+    EntryKind::FundsMoved,
+    EntryKind::RebatesPaid,
+    EntryKind::CommissionsPaid,
+    EntryKind::BonusPaid,
+    EntryKind::DebtRepaid,
+    EntryKind::CreditOffset,
+    EntryKind::OpeningBalance,
+    EntryKind::FeesPaid,
+    EntryKind::SaleReserved,
+    EntryKind::SalePaid,
+    EntryKind::SaleReturned,
+];
+
+/// Returns the name of the network fee payer, as used in the configuration.
+pub(crate) fn payer_name(payer: NetworkFeePayer) -> &'static str {
+    match payer {
+        NetworkFeePayer::Miners => "miners",
+        NetworkFeePayer::Pool => "pool",
+    }
+}
+
+/// Returns the name of a reserve level, as used in the API and metrics.
+pub(crate) fn level_name(level: ReserveLevel) -> &'static str {
+    match level {
+        ReserveLevel::Safe => "safe",
+        ReserveLevel::Low => "low",
+        ReserveLevel::Exhausted => "exhausted",
+        ReserveLevel::Stopped => "stopped",
+    }
+}
+
+fn registration_name(registration: Registration) -> &'static str {
+    match registration {
+        Registration::Open => "open",
+        Registration::Approved => "approved",
+        Registration::Closed => "closed",
+    }
+}
+
+fn second_factor_rule_name(rule: SecondFactorRule) -> &'static str {
+    match rule {
+        SecondFactorRule::Auto => "auto",
+        SecondFactorRule::Required => "required",
+        SecondFactorRule::Optional => "optional",
+    }
+}
+
+fn period_name(period: BonusPeriod) -> &'static str {
+    match period {
+        BonusPeriod::Week => "week",
+        BonusPeriod::Month => "month",
+    }
+}
+
+fn step_name(step: Step) -> &'static str {
+    match step {
+        Step::TenMinutes => "ten_minutes",
+        Step::Hour => "hour",
+        Step::Day => "day",
+    }
+}
+
+impl From<&BlockStatus> for BlockState {
+    fn from(status: &BlockStatus) -> Self {
+        match status {
+            BlockStatus::Maturing => Self::Maturing,
+            BlockStatus::Settled { .. } => Self::Settled,
+            BlockStatus::Orphaned { .. } => Self::Orphaned,
+        }
+    }
+}
+
+impl From<&PayoutStatus> for PayoutStage {
+    fn from(status: &PayoutStatus) -> Self {
+        match status {
+            PayoutStatus::Reserved => Self::Reserved,
+            PayoutStatus::Signed => Self::Signed,
+            PayoutStatus::Confirmed { .. } => Self::Confirmed,
+            PayoutStatus::Released { .. } => Self::Released,
+            PayoutStatus::Abandoned { .. } => Self::Abandoned,
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! An account's outbox entries and their delivery status.
+
+use axum::response::Response;
+use raftpool_ledger::coin::Coin;
+use raftpool_ledger::view;
+
+use crate::accounts::Caller;
+use crate::dto::PageBack;
+use crate::dto::notification::{Notice, NoticeState, NoticeSubject, Way};
+use crate::parameters::QueryParams;
+use crate::parameters::shared::BackInTime;
+use crate::private::uncached;
+use crate::problem::Problem;
+use crate::reading::At;
+
+/// Lists the account's notifications for all coins from the last 7 days, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/account/notices",
+    tag = "notices",
+    params(BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<Notice>>
+    )),
+    security(("account" = []))
+)]
+pub(super) async fn notices(
+    query: QueryParams<BackInTime>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.deny_link()?;
+    let (user, BackInTime { before, limit }) = (caller.user, query.params);
+    let found = caller.service.reader.read(query.min_index, move |view| {
+        let rows = view.user_notifications(user, before, limit + 1)?;
+        let coins = view.coins()?;
+        Ok(PageBack::new(rows, limit, |row| row.id, |row| Notice::new(row, &coins)))
+    });
+    Ok(uncached(found.await?))
+}
+
+impl Notice {
+    pub(super) fn new(row: view::Notice, coins: &[Coin]) -> Self {
+        // The field is 0 for the default coin, which matches no coin number.
+        let coin = coins.iter().find(|coin| coin.params.id.number() == row.coin);
+        let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        let subjects = row.facts.iter().map(|subject| NoticeSubject {
+            address: non_empty(&subject.miner),
+            worker: subject.worker.clone(),
+            name: non_empty(&subject.name),
+            text: non_empty(&subject.text),
+        });
+        Self {
+            id: row.id,
+            kind: row.kind().into(),
+            contact: row.contact_id,
+            way: Way::from_channel(row.channel()),
+            subjects: subjects.collect(),
+            more: row.more,
+            coin: coin.map(|coin| coin.name.clone()),
+            amount_atomic: (row.amount_atomic > 0).then(|| row.amount_atomic.into()),
+            state: match row.state() {
+                view::NoticeState::Waiting => NoticeState::Waiting,
+                view::NoticeState::Sent => NoticeState::Sent,
+                view::NoticeState::Failed => NoticeState::Failed,
+                view::NoticeState::Unknown => NoticeState::Unknown,
+                view::NoticeState::Dropped => NoticeState::Dropped,
+            },
+            words: non_empty(&row.detail),
+            tries: row.tries,
+            raised_at_ms: row.raised_at_ms,
+            due_at_ms: (row.state() == view::NoticeState::Waiting).then_some(row.due_at_ms),
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! The archive service for one coin on one node.
+//!
+//! Each round starts from the ledger and the files, so a node can be killed between any two steps.
+//! In-memory state only avoids repeated work. `local.rs` runs on every node; `leader.rs` and
+//! `remote.rs` run on the leader.
+
+mod leader;
+mod local;
+mod remote;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster};
+use raftpool_storage::Storage;
+use tokio::time::Instant;
+
+use crate::error::{ArchiverError, blocking};
+use crate::peers::{Holdings, Peers};
+
+/// A completed archiving step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Step {
+    /// One table's file was written.
+    Written,
+    /// The segment was sealed in the ledger.
+    Sealed,
+    /// One file was uploaded to the remote storage.
+    Uploaded,
+    /// The segment was recorded as stored.
+    Stored,
+    /// One batch of records was pruned.
+    Pruned,
+    /// A sealed segment was discarded because its files are lost.
+    Discarded,
+}
+
+/// Called on the leader after each step, so that tests can interrupt it there.
+pub type StepHook = Arc<dyn Fn(Step) + Send + Sync>;
+
+/// Dependencies and configuration of an [`Archiver`].
+#[derive(Clone)]
+pub struct ArchiverDeps {
+    pub coin: CoinId,
+    /// The first path component of the coin's file names.
+    pub coin_name: String,
+    pub cluster: Arc<dyn Cluster>,
+    /// Provides command timestamps.
+    pub clock: Arc<dyn Clock>,
+    /// The node's files, shared by all coins.
+    pub holdings: Arc<Holdings>,
+    pub peers: Arc<dyn Peers>,
+    /// Optional remote storage. If it is set, a segment must be copied there before it is pruned.
+    pub remote: Option<Storage>,
+    /// Interval at which each file is read and hashed again.
+    pub scrub_interval: Duration,
+    /// How long the leader waits for the remaining nodes once a majority holds a segment, and how
+    /// long a failure or under-replication must last before it is reported.
+    pub grace_period: Duration,
+    pub step_hook: Option<StepHook>,
+}
+
+/// The result of a round.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Report {
+    /// Whether the round made progress, in which case the next one should start immediately.
+    pub is_busy: bool,
+    /// Total size of the files listed in the ledger.
+    pub size_bytes: u64,
+    /// One message for each file that this node needs and cannot obtain.
+    pub unusable_files: Vec<String>,
+    /// Months of pruned history that are not held by a majority of voters. Only set on the leader.
+    pub under_replicated: Vec<String>,
+    /// The error that is stalling archiving, if any.
+    pub stalled: Option<String>,
+}
+
+/// Keeps one coin's files intact on this node. On the leader, also archives and prunes segments.
+pub struct Archiver {
+    deps: ArchiverDeps,
+    /// The hash of the unfinished segment that was last compared with the ledger, and the
+    /// difference, if any.
+    compared: Option<(Vec<u8>, Option<String>)>,
+    /// When each segment was last hashed locally. The next field tracks the same for remote
+    /// storage.
+    scrubbed: BTreeMap<Vec<u8>, Instant>,
+    scrubbed_remotely: BTreeMap<Vec<u8>, Instant>,
+    /// When each file was found damaged in remote storage. Limits retries, because downloads cost
+    /// money.
+    damaged_remotely: BTreeMap<String, Instant>,
+    failing: ConditionTimer,
+    lacking_copies: ConditionTimer,
+    awaiting_nodes: ConditionTimer,
+}
+
+impl Archiver {
+    pub fn new(deps: ArchiverDeps) -> Self {
+        Self {
+            deps,
+            compared: None,
+            scrubbed: BTreeMap::new(),
+            scrubbed_remotely: BTreeMap::new(),
+            damaged_remotely: BTreeMap::new(),
+            failing: ConditionTimer::default(),
+            lacking_copies: ConditionTimer::default(),
+            awaiting_nodes: ConditionTimer::default(),
+        }
+    }
+
+    /// Repairs the node's files and, on the leader, performs the next archiving step. Call this in
+    /// a loop.
+    pub async fn round(&mut self) -> Report {
+        let mut report = Report::default();
+        let failure = self.try_round(&mut report).await.err();
+        if self.failing.exceeds(failure.is_some(), self.deps.grace_period) {
+            report.stalled = failure.as_ref().map(ArchiverError::describe);
+        }
+        if let Some(failure) = failure {
+            let (coin, error) = (&self.deps.coin_name, failure.describe());
+            tracing::debug!(coin, error, "archiving is delayed");
+        }
+        report
+    }
+
+    async fn try_round(&mut self, report: &mut Report) -> Result<(), ArchiverError> {
+        let cluster = self.deps.cluster.clone();
+        // Without a quorum, a leader still repairs its own files.
+        let is_leader = cluster.leadership().is_leader() && cluster.linearize().await.is_ok();
+        let (segments, step) = blocking(move || {
+            Ok(read(&*cluster, |state| {
+                let view = LedgerView::new(state);
+                let step = if is_leader { view.archive_step()? } else { None };
+                Ok((view.segments()?, step))
+            })?)
+        })
+        .await?;
+        let files = segments.iter().flat_map(|segment| &segment.files);
+        report.size_bytes = files.map(|file| file.size_bytes).sum();
+        let held = self.maintain_files(&segments, report).await?;
+        match is_leader {
+            true => self.lead(&segments, &held, step, report).await,
+            false => Ok(()),
+        }
+    }
+
+    fn run_step_hook(&self, step: Step) {
+        if let Some(hook) = &self.deps.step_hook {
+            hook(step);
+        }
+    }
+}
+
+/// Tracks how long a condition has been continuously true.
+#[derive(Default)]
+struct ConditionTimer(Option<Instant>);
+
+impl ConditionTimer {
+    fn exceeds(&mut self, is_active: bool, limit: Duration) -> bool {
+        self.0 = is_active.then(|| self.0.unwrap_or_else(Instant::now));
+        self.0.is_some_and(|since| since.elapsed() >= limit)
+    }
+}

@@ -1,0 +1,377 @@
+//! A pool with one miner who is paid through a fake provider, and a leader that can be crashed.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+use prometheus::Registry;
+use raftpool_gateway::fake::{CLIENT_ID, Fake, FakePayment, SECRET};
+use raftpool_gateway::{
+    Alarm, AlarmKind, Driver, DriverDeps, Metrics, PayPal, Provider, REQUEST_TIMEOUT, Status,
+    Stripe, Transport,
+};
+use raftpool_ledger::cluster::{
+    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
+};
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    AddressProof, BeginAnew, Command, FinalizeVersion, GatewaySettings, OpenOwnerSession,
+    PauseGateway, Price, PriceAction, Provider as ProviderId, ResolveSale, SaleState,
+    SetDestination, SetPrice, Settings,
+};
+use raftpool_ledger::sales::{Gateway, Sale};
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::{self, MemoryCluster};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{
+    ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
+};
+use raftpool_notify::http::Client;
+use raftpool_secrets::{Keyring, Purpose};
+use tokio::sync::Notify;
+
+pub const MINUTE_MS: u64 = 60_000;
+pub const HOUR_MS: u64 = 60 * MINUTE_MS;
+pub const DAY_MS: u64 = 24 * HOUR_MS;
+pub const MINER: &str = "miner";
+const USER_ID: u64 = 1;
+const SESSION: &str = "session";
+
+pub struct TestClock(AtomicU64);
+
+impl TestClock {
+    pub fn start() -> Arc<Self> {
+        Arc::new(Self(AtomicU64::new(1_800_000_000_000)))
+    }
+
+    pub fn advance(&self, by_ms: u64) {
+        self.0.fetch_add(by_ms, Ordering::Relaxed);
+    }
+}
+
+impl Clock for TestClock {
+    fn now_ms(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+pub fn transport(fake: &Fake) -> Transport {
+    Transport {
+        client: Client::without_ca_certs().unwrap(),
+        base_url: fake.url(),
+        timeout: REQUEST_TIMEOUT,
+    }
+}
+
+/// Returns a fake provider, a client for it, and a destination that it can pay.
+pub async fn connect(id: ProviderId, clock: &Arc<TestClock>) -> (Fake, Arc<dyn Provider>, String) {
+    if id == ProviderId::Paypal {
+        let fake = Fake::paypal(clock.clone()).await.unwrap();
+        let client = PayPal::new(transport(&fake), CLIENT_ID, SECRET, clock.clone());
+        return (fake, Arc::new(client), "miner@example.org".into());
+    }
+    let fake = Fake::stripe(clock.clone()).await.unwrap();
+    fake.onboard("acct_miner");
+    let client = Stripe::new(transport(&fake), SECRET);
+    (fake, Arc::new(client), "acct_miner".into())
+}
+
+/// One leader's cluster handle. It always reports itself as the leader, as a deposed leader may.
+struct Leader {
+    cluster: Arc<MemoryCluster>,
+    leadership: Leadership,
+    /// Countdown to the crash. Each proposal has two crash points: before and after it is applied.
+    crash_point: Arc<Mutex<Option<u32>>>,
+    crashed: Arc<Notify>,
+}
+
+impl Leader {
+    async fn pass_crash_point(&self) {
+        let point = *self.crash_point.lock();
+        *self.crash_point.lock() = point.and_then(|left| left.checked_sub(1));
+        if point == Some(0) {
+            self.crashed.notify_one();
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+impl Cluster for Leader {
+    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        Box::pin(async move {
+            self.pass_crash_point().await;
+            let committed = self.cluster.propose_now(command);
+            self.pass_crash_point().await;
+            committed
+        })
+    }
+
+    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+        self.cluster.read(query)
+    }
+
+    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
+        self.cluster.linearize()
+    }
+
+    fn leadership(&self) -> Leadership {
+        self.leadership
+    }
+
+    fn watch(&self) -> BoxStream<ClusterEvent> {
+        self.cluster.watch()
+    }
+}
+
+pub struct GatewayFixture {
+    pub cluster: Arc<MemoryCluster>,
+    pub clock: Arc<TestClock>,
+    pub fake: Fake,
+    /// The dependencies for the next leader's driver.
+    pub deps: DriverDeps,
+    pub registry: Registry,
+    pub driver: Driver,
+    pub alarms: Vec<Alarm>,
+    pub crash_point: Arc<Mutex<Option<u32>>>,
+    crashed: Arc<Notify>,
+    earned_atomic: u64,
+}
+
+impl GatewayFixture {
+    /// Starts a pool in which the miner's balance is due for one sale.
+    pub async fn start(id: ProviderId) -> Self {
+        Self::with(id, testing::sample_gateway(), 1).await
+    }
+
+    pub async fn with(id: ProviderId, gateway: GatewaySettings, price: u64) -> Self {
+        Self::with_version(id, gateway, price, COMMAND_VERSION).await
+    }
+
+    pub async fn with_version(
+        id: ProviderId,
+        gateway: GatewaySettings,
+        price: u64,
+        version: u32,
+    ) -> Self {
+        let (clock, registry) = (TestClock::start(), Registry::new());
+        let (fake, provider, destination) = connect(id, &clock).await;
+        let keys = Arc::new(Keyring::parse(&Keyring::line(1, &[7; 32])).unwrap());
+        let user = USER_ID.to_be_bytes();
+        let sealed = keys.seal(Purpose::DESTINATION, &user, destination.as_bytes(), [1; 32]);
+        let cluster = Arc::new(MemoryCluster::new());
+        let deps = DriverDeps {
+            id,
+            provider: Ok(provider),
+            keys: Some(keys),
+            pool_name: "Test Pool".into(),
+            cluster: cluster.clone(),
+            clock: clock.clone(),
+            metrics: Metrics::new(&registry).unwrap(),
+        };
+        let mut fixture = Self {
+            cluster,
+            clock,
+            fake,
+            driver: Driver::new(deps.clone()),
+            deps,
+            registry,
+            alarms: Vec::new(),
+            crash_point: Arc::default(),
+            crashed: Arc::default(),
+            earned_atomic: 0,
+        };
+        let currency = gateway.currency.clone();
+        fixture.set_up(gateway, sealed, version);
+        fixture.earned_atomic = fixture.balance_atomic();
+        fixture.elect();
+        // Let the destination take effect and the first reconciliation run. Nothing is sold without
+        // a price.
+        fixture.step_after(3 * DAY_MS).await;
+        assert_eq!(fixture.sales(), []);
+        fixture.clock.advance(MINUTE_MS);
+        fixture.apply(Body::SetPrice(SetPrice {
+            action: PriceAction::Override.into(),
+            price: Some(Price {
+                currency,
+                price_nano: price * 1_000_000_000,
+                set_at_ms: fixture.clock.now_ms(),
+                expires_at_ms: fixture.clock.now_ms() + 30 * DAY_MS,
+            }),
+            reason: "test".into(),
+        }));
+        fixture
+    }
+
+    fn set_up(&self, gateway: GatewaySettings, sealed: Vec<u8>, version: u32) {
+        self.apply(testing::change_settings(testing::sample_settings()));
+        self.apply(Body::FinalizeVersion(FinalizeVersion {
+            version,
+            reason: "test".into(),
+            term: 1,
+        }));
+        self.apply(testing::change_settings(Settings {
+            gateway: Some(Box::new(gateway)),
+            ..testing::sample_settings()
+        }));
+        self.apply(testing::record_block([1; 32], 1, testing::sample_share(MINER, 100, 100)));
+        self.apply(testing::settle_block([1; 32], 1_000_000_000, 1));
+        self.apply(testing::register_user(USER_ID, "alice", SESSION));
+        self.apply(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: MINER.into(),
+            session_hash: vec![2; 32],
+            challenge: vec![3; 16],
+            expires_at_ms: self.clock.now_ms() + MINUTE_MS,
+        }));
+        let proof = AddressProof { miner: MINER.into(), owner_session_hash: vec![2; 32] };
+        self.apply(testing::as_user(SESSION, Change::OwnAddress(proof)));
+        let destination = SetDestination {
+            miner: MINER.into(),
+            provider: self.deps.id.into(),
+            sealed,
+            destination_id: 1,
+        };
+        self.apply(testing::as_user(SESSION, Change::SetDestination(destination)));
+        if version >= ACCESS_VERSION {
+            self.apply(testing::sign_destination(MINER, 1));
+        }
+    }
+
+    #[track_caller]
+    pub fn apply(&self, body: Body) {
+        let command = compose("operator", self.clock.now_ms(), body);
+        let outcome = self.cluster.propose_now(command).unwrap().outcome;
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+    }
+
+    /// Starts a leader in a new term, and returns the deposed one.
+    pub fn elect(&mut self) -> Driver {
+        let mut leadership = self.cluster.leadership();
+        leadership.term += 1;
+        self.cluster.set_leadership(leadership);
+        self.deps.cluster = Arc::new(Leader {
+            cluster: self.cluster.clone(),
+            leadership,
+            crash_point: self.crash_point.clone(),
+            crashed: self.crashed.clone(),
+        });
+        std::mem::replace(&mut self.driver, Driver::new(self.deps.clone()))
+    }
+
+    /// Advances the clock and runs one driver step. A leader that crashes or blocks on a hanging
+    /// request is replaced.
+    pub async fn step_after(&mut self, wait_ms: u64) {
+        self.clock.advance(wait_ms);
+        let alarms = tokio::select! {
+            alarms = self.driver.step() => Some(alarms),
+            () = self.crashed.notified() => None,
+            () = self.fake.until_hanging() => None,
+        };
+        match alarms {
+            Some(alarms) => self.alarms = alarms,
+            None => drop(self.elect()),
+        }
+    }
+
+    pub fn restore(&mut self, backup: MemoryState) {
+        self.cluster = Arc::new(MemoryCluster::with_state(backup));
+        self.apply(Body::BeginAnew(BeginAnew {
+            version: COMMAND_VERSION,
+            reason: "restored".into(),
+        }));
+        self.elect();
+    }
+
+    pub fn view<T>(&self, query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError>) -> T {
+        query(&LedgerView::new(&self.cluster.state())).unwrap()
+    }
+
+    /// Returns the sales, oldest first.
+    pub fn sales(&self) -> Vec<Sale> {
+        self.view(|view| view.sales(None, 100)).into_iter().rev().collect()
+    }
+
+    pub fn states(&self) -> Vec<SaleState> {
+        self.sales().iter().map(Sale::state).collect()
+    }
+
+    pub fn gateway(&self) -> Gateway {
+        self.view(|view| view.gateway(self.deps.id))
+    }
+
+    pub fn balance_atomic(&self) -> u64 {
+        self.view(|view| view.miner(MINER)).unwrap().balance_atomic
+    }
+
+    pub fn alarm_kinds(&self) -> Vec<AlarmKind> {
+        self.alarms.iter().map(|alarm| alarm.kind).collect()
+    }
+
+    /// Returns the payments that the miner has received.
+    pub fn paid(&self) -> Vec<FakePayment> {
+        let mut payments = self.fake.payments();
+        payments.retain(|payment| payment.status == Status::Paid);
+        payments
+    }
+
+    pub fn resume(&self) {
+        self.apply(Body::PauseGateway(PauseGateway {
+            provider: self.deps.id.into(),
+            paused: false,
+            until_reconciled: false,
+            reason: "test".into(),
+        }));
+    }
+
+    pub fn waive(&self) {
+        self.apply(testing::waive_reconciliation(self.deps.id));
+    }
+
+    pub fn resolve(&self, sale: &Sale, to: SaleState) {
+        self.apply(Body::ResolveSale(ResolveSale {
+            sale_id: sale.id,
+            from: sale.state,
+            to: to.into(),
+            provider_id: if to == SaleState::Paid { "seen".into() } else { String::new() },
+            reason: "test".into(),
+        }));
+    }
+
+    /// Follows the SaleUnresolved runbook: searches the provider's records for each unknown sale's
+    /// key.
+    pub fn resolve_unknown_sales(&self) {
+        for sale in self.sales().iter().filter(|sale| sale.state() == SaleState::Unknown) {
+            let is_paid = self.paid().iter().any(|payment| payment.key == sale.key);
+            self.resolve(sale, if is_paid { SaleState::Paid } else { SaleState::Returned });
+        }
+    }
+
+    /// Asserts the safety invariant: the balance is paid at most once, and coins that were paid for
+    /// are not available for an on-chain payout.
+    #[track_caller]
+    pub fn assert_safe(&self) {
+        let (paid, sales) = (self.paid(), self.sales());
+        assert!(paid.len() <= 1, "{paid:?}");
+        for payment in paid {
+            let sale = sales.iter().find(|sale| sale.key == payment.key).unwrap();
+            assert_eq!(self.balance_atomic(), self.earned_atomic - sale.amount_atomic, "{sale:?}");
+        }
+    }
+
+    /// Asserts that the miner was paid exactly once in US dollars, and that the ledger's totals
+    /// equal the provider's.
+    #[track_caller]
+    pub fn assert_paid_once(&self) {
+        self.assert_safe();
+        assert_eq!(self.view(|view| view.verify()), []);
+        let cents = |payment: &FakePayment| payment.amount.replace('.', "").parse::<u64>().unwrap();
+        let theirs: Vec<_> = self.paid().iter().map(|it| (it.key.clone(), cents(it))).collect();
+        let sales = self.sales();
+        let paid = sales.iter().filter(|sale| sale.state() == SaleState::Paid);
+        let ours: Vec<_> = paid.map(|sale| (sale.key.clone(), sale.net_minor)).collect();
+        assert_eq!((ours.len(), &ours), (1, &theirs), "{sales:?}");
+        let miner = self.view(|view| view.miner(MINER)).unwrap();
+        assert_eq!(miner.selling_atomic, 0);
+        assert_eq!(miner.sold_atomic + miner.balance_atomic, self.earned_atomic);
+    }
+}

@@ -1,0 +1,201 @@
+//! Reasons for a control loop to wait. Most are transient; those that need an operator also raise
+//! an alarm.
+
+use std::error::Error;
+
+use raftpool_ledger::Rejection;
+use raftpool_ledger::coin::Currency;
+use raftpool_ledger::text::duration;
+
+/// The reason the next action cannot be taken.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum WaitReason {
+    #[error("payouts are paused: {0}")]
+    Paused(String),
+    #[error("the ledger has no settings yet")]
+    NoSettings,
+    #[error("the ledger's {field} is {ledger}, but this node's is {ours}")]
+    SettingsDiffer { field: &'static str, ledger: String, ours: String },
+    #[error("the next payout is due in {}", duration(u64::saturating_add(*.0, 999)))]
+    NotDue(u64),
+    #[error("retrying shortly; last error: {0}")]
+    Retrying(String),
+    #[error("no balance has reached the payout threshold")]
+    NothingPayable,
+    #[error("no payable balance is large enough to justify its part of the network fee ({} in \
+        total)", .currency.amount(*.fee_atomic))]
+    FeesTooHigh { fee_atomic: u64, currency: Currency },
+    #[error(
+        "only {} of the daily payout limit of {} remains, which is too little for a payout: the \
+         limit resets at midnight UTC", .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
+    )]
+    DailyLimit { left_atomic: u64, limit_atomic: u64, currency: Currency },
+    #[error(
+        "the pool pays the network fee, but its fee balance of {} does not cover {}: wait for more \
+         blocks, or let miners pay the fee (network_fee_payer)",
+        .currency.amount(*.pool_fees_atomic),
+        .currency.amount(*.budget_atomic)
+    )]
+    PoolFeesTooLow { budget_atomic: u64, pool_fees_atomic: u128, currency: Currency },
+    #[error("{0} payouts are open, which is the limit")]
+    OpenLimit(usize),
+    #[error("payout {0} has ended")]
+    Ended(u64),
+    #[error("the wallet's funds are locked or reserved for open payouts")]
+    FundsLocked,
+    #[error("the daemon is at height {ours}, but the payout was reserved at {reserved}")]
+    BelowReservation { ours: u64, reserved: u64 },
+    #[error("payout {payout_id} is awaiting operator approval")]
+    AwaitApproval { payout_id: u64 },
+    #[error(
+        "transaction {tx} of abandoned payout {payout_id} was executed and cannot be charged to \
+         its payees until the upgrade is finalized: run `raftpool cluster finalize`"
+    )]
+    AbandonedExecuted { payout_id: u64, tx: String },
+    #[error("this node has no wallet")]
+    NoWallet,
+    #[error("cannot read the ledger: {0}")]
+    Ledger(String),
+    #[error("daemon request failed ({operation}): {error}")]
+    Daemon { operation: &'static str, error: String },
+    #[error("the daemon is on {found}, but the pool is on {wanted}")]
+    WrongNetwork { found: String, wanted: String },
+    #[error("the daemon is at topoheight {ours}, but its best peer is at {best}")]
+    DaemonBehind { ours: u64, best: u64 },
+    #[error("the daemon has no peers, so it may be on a dead chain")]
+    NoPeers,
+    #[error("{daemon} disagrees: {detail}")]
+    DaemonsDisagree { daemon: String, detail: String },
+    #[error(
+        "the daemon reports a reward of {} for block {block}, but the maximum block reward is \
+         {}", .currency.amount(*.reward_atomic), .currency.amount(*.max_atomic)
+    )]
+    ImplausibleReward { block: String, reward_atomic: u64, max_atomic: u64, currency: Currency },
+    #[error("the daemon has pruned all blocks below topoheight {pruned}: {detail}")]
+    Pruned { pruned: u64, detail: String },
+    #[error("inconsistent daemon responses: {0}")]
+    Inconsistent(String),
+    #[error("wallet request failed ({operation}): {error}")]
+    Wallet { operation: &'static str, error: String },
+    #[error("the wallet is not connected to a daemon that it can follow")]
+    WalletOffline,
+    #[error("the wallet is at {position} {wallet}, but the daemon is at {daemon}")]
+    WalletBehind { position: &'static str, wallet: u64, daemon: u64 },
+    #[error("the wallet's address is {found}, but the pool's address is {wanted}")]
+    WalletAddress { found: String, wanted: String },
+    #[error("{0}")]
+    WalletHistory(String),
+    #[error("the wallet is rescanning after a reorganization: wait a few seconds")]
+    WalletRescanning,
+    #[error("the wallet's state changed while it was being queried")]
+    WalletMoved,
+    #[error(
+        "the wallet holds {}, including {} from unsettled blocks, but the pool owes {}",
+        .currency.amount(*.balance_atomic),
+        .currency.amount(*.unsettled_atomic),
+        .currency.amount(*.owed_atomic)
+    )]
+    Insolvent { balance_atomic: u64, unsettled_atomic: u64, owed_atomic: u128, currency: Currency },
+    #[error(
+        "the nonce is not stable yet: {top} at the chain tip, {stable} at the stable topoheight"
+    )]
+    SlotUnsettled { top: u64, stable: u64 },
+    #[error(
+        "the chain's next nonce is {found}, but the ledger records all nonces below {expected} as \
+         used"
+    )]
+    SlotBehind { expected: u64, found: u64 },
+    #[error(
+        "nonce {slot} was used by a transaction that is not in the ledger (observed {seen} times)"
+    )]
+    SlotTaken { slot: u64, seen: u32 },
+    #[error("an input of payout {0} was spent by another transaction, which is not stable yet")]
+    InputUnsettled(u64),
+    #[error(
+        "the wallet's funds were spent by a transaction that is not in the ledger (observed {seen} \
+         times)"
+    )]
+    UnknownSpend { seen: u32 },
+    #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
+    Unstable { tx: String, position: &'static str, topoheight: u64, stable: u64 },
+    #[error("{0} is waiting for a block")]
+    Pending(String),
+    #[error("blocks leave out {tx}, which a reorganization may have made invalid: {problem}")]
+    NotEvicted { tx: String, problem: String },
+    #[error(
+        "{tx} pays a fee of {}, but the base fee has risen and blocks now require {}; daemons do \
+         not replace a pending transaction", .currency.amount(*.fee_atomic), .currency.amount(*.required_atomic)
+    )]
+    Underpriced { tx: String, fee_atomic: u64, required_atomic: u64, currency: Currency },
+    #[error("{tx} was sent; response: {response}")]
+    AwaitResend { tx: String, response: String },
+    #[error("{step} was not committed: {error}")]
+    NotCommitted { step: &'static str, error: String },
+    #[error("the ledger rejected {step}: {rejection}")]
+    Rejected { step: &'static str, rejection: Rejection },
+    #[error("{0}")]
+    PaymentUnknown(String),
+    #[error("the wallet did not build the transaction: {0}")]
+    NotBuilt(String),
+}
+
+impl WaitReason {
+    /// Returns whether there is currently no work to do, so that no progress is expected.
+    pub(crate) fn is_idle(&self) -> bool {
+        matches!(
+            self,
+            Self::Paused(_)
+                | Self::NoSettings
+                | Self::NotDue(_)
+                | Self::NothingPayable
+                | Self::OpenLimit(_)
+                | Self::Ended(_)
+                | Self::FundsLocked
+                | Self::FeesTooHigh { .. }
+                | Self::DailyLimit { .. }
+                | Self::PoolFeesTooLow { .. }
+                | Self::AwaitApproval { .. }
+        )
+    }
+
+    /// Wraps a failed daemon call, which implies nothing about the chain.
+    pub(crate) fn daemon<E: Error>(operation: &'static str) -> impl FnOnce(E) -> Self {
+        move |error| Self::Daemon { operation, error: with_causes(&error) }
+    }
+
+    /// Wraps a failed wallet call.
+    pub(crate) fn wallet<E: Error>(operation: &'static str) -> impl FnOnce(E) -> Self {
+        move |error| Self::Wallet { operation, error: with_causes(&error) }
+    }
+}
+
+/// Formats an error and its sources on one line.
+pub(crate) fn with_causes(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    let mut source = error.source();
+    while let Some(cause) = source {
+        text.push_str(": ");
+        text.push_str(&cause.to_string());
+        source = cause.source();
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_until_next_payout_is_human_readable() {
+        for (ms, left) in [
+            (1, "1 second"),
+            (119_000, "1 minute 59 seconds"),
+            (3_599_000, "59 minutes 59 seconds"),
+            (86_400_000, "1 day"),
+            (604_767_214, "6 days 23 hours"),
+        ] {
+            let expected = format!("the next payout is due in {left}");
+            assert_eq!(WaitReason::NotDue(ms).to_string(), expected);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Connects the API to the notification transports, for the codes, links and test messages that it
+//! sends during a request.
+
+use std::sync::Arc;
+
+use raftpool_api::notifications::{self, DirectMessage, DirectSender, Recipient};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_notify::{Contact, Message, Transport, Transports};
+
+use crate::config::NoticesSection;
+
+pub(super) struct NodeDirectSender {
+    transports: Arc<Transports>,
+    section: NoticesSection,
+}
+
+impl NodeDirectSender {
+    pub(super) fn new(transports: Arc<Transports>, section: &NoticesSection) -> Self {
+        let section = section.clone();
+        Self { transports, section }
+    }
+}
+
+impl DirectSender for NodeDirectSender {
+    fn transports(&self) -> Vec<notifications::Way> {
+        self.transports.offered().into_iter().map(to_api).collect()
+    }
+
+    fn telegram_bot(&self) -> Option<String> {
+        Some(self.section.telegram.as_ref()?.bot_name().to_owned())
+    }
+
+    fn sms_daily_max(&self) -> u64 {
+        let sms = self.section.sms.as_ref();
+        sms.map_or(0, |sms| sms.daily_max.into())
+    }
+
+    fn check(&self, transport: notifications::Way, input: &str) -> Result<String, String> {
+        let checked = self.transports.check(from_api(transport), input);
+        checked.map_err(|error| error.to_string())
+    }
+
+    fn send(
+        &self,
+        receiver: Recipient,
+        content: DirectMessage,
+    ) -> BoxFuture<'_, Result<(), String>> {
+        let contact = Contact {
+            transport: from_api(receiver.transport),
+            to: receiver.to,
+            secret: receiver.secret,
+        };
+        let link = content.link.as_deref();
+        let message = Message::new(content.id, content.kind, &content.title, &content.text, link);
+        let message = message.with_pool_name(content.pool_name);
+        Box::pin(async move {
+            let sent = self.transports.send(&contact, &message).await;
+            sent.map_err(|failure| failure.to_string())
+        })
+    }
+}
+
+fn from_api(transport: notifications::Way) -> Transport {
+    match transport {
+        notifications::Way::Mail => Transport::Mail,
+        notifications::Way::Sms => Transport::Sms,
+        notifications::Way::Webhook => Transport::Webhook,
+        notifications::Way::Telegram => Transport::Telegram,
+        notifications::Way::Discord => Transport::Discord,
+        notifications::Way::Ntfy => Transport::Ntfy,
+    }
+}
+
+fn to_api(transport: Transport) -> notifications::Way {
+    match transport {
+        Transport::Mail => notifications::Way::Mail,
+        Transport::Sms => notifications::Way::Sms,
+        Transport::Webhook => notifications::Way::Webhook,
+        Transport::Telegram => notifications::Way::Telegram,
+        Transport::Discord => notifications::Way::Discord,
+        Transport::Ntfy => notifications::Way::Ntfy,
+    }
+}

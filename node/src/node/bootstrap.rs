@@ -1,0 +1,249 @@
+//! Prerequisites for serving: the identity of the data directory, the pool's settings and the
+//! epoch.
+
+use std::time::Duration;
+
+use anyhow::{Context, bail};
+use futures_util::StreamExt;
+use raftpool_ledger::cluster::{ProposeError, read};
+use raftpool_ledger::command::{ChangeSettings, Settings, command::Body};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome, compose};
+use raftpool_raft::{RaftNode, certified_name};
+use raftpool_store::{Identity, stored_identity};
+use raftpool_stratum::NodeIdentity;
+use tokio::time::sleep;
+
+use super::epoch;
+use crate::config::{CoinConfig, Config, NodeSection};
+
+/// How long a starting node waits for a leader before it serves without one.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The configuration conflicts with the ledger or with a daemon.
+#[derive(Debug, thiserror::Error)]
+pub enum BootstrapError {
+    /// The ledger belongs to another network or address.
+    #[error("{key} is {configured}, but the ledger has {stored}; {advice}")]
+    IdentityMismatch {
+        /// The configuration key.
+        key: String,
+        configured: String,
+        stored: String,
+        /// The suggested fix.
+        advice: &'static str,
+    },
+    /// The configured address is one of the coin's former addresses. The node runs, but does not
+    /// mine the coin.
+    #[error(
+        "the pool has moved from {former} to {current} on {network}; update this node's \
+         configuration and restart the node"
+    )]
+    Moved {
+        /// The configured address.
+        former: String,
+        /// The ledger's address.
+        current: String,
+        /// The ledger's network.
+        network: String,
+    },
+    /// A daemon serves another network.
+    #[error("{key}")]
+    WrongNetwork {
+        /// The key that lists the daemons.
+        key: String,
+        #[source]
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
+}
+
+impl BootstrapError {
+    pub(super) fn moved(former: &str, current: &Settings) -> Self {
+        Self::Moved {
+            former: former.to_owned(),
+            current: current.pool_address.clone(),
+            network: current.network.clone(),
+        }
+    }
+}
+
+/// Returns the identity of the data directory. A new directory gets the cluster ID from the node's
+/// certificate, or a random one if the node runs standalone.
+pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
+    let directory = &config.raw.node.data_directory;
+    let stored = stored_identity(directory)
+        .with_context(|| format!("cannot read the header of {}", directory.display()))?;
+    let cluster_id = match (stored, &config.raw.cluster) {
+        (Some(identity), _) => identity.cluster_id,
+        (None, Some(cluster)) => {
+            let name = certified_name(&cluster.certificates).context("cluster.certificates")?;
+            name.cluster_id
+        }
+        (None, None) => rand::random(),
+    };
+    Ok(Identity { cluster_id, node_id: config.raw.node.id })
+}
+
+/// Waits until this node is a member of a cluster that has settings, then checks them against the
+/// configuration. If it leads a cluster without settings, it proposes the configured ones.
+pub(super) async fn wait_for_settings(
+    raft: &RaftNode,
+    config: &Config,
+    now_ms: fn() -> u64,
+) -> anyhow::Result<()> {
+    let mut events = raft.watch();
+    let has_settings = || read(raft, |state| Ok(LedgerView::new(state).settings()?.is_some()));
+    while !has_settings()? {
+        // The settings may be in entries that the leader has not applied yet.
+        if raft.leadership().is_leader() && raft.linearize().await.is_ok() {
+            if !has_settings()? {
+                finalize_latest_version(raft).await;
+                propose_initial_settings(raft, config, now_ms()).await?;
+            }
+            continue;
+        }
+        if events.next().await.is_none() {
+            bail!("the node has stopped");
+        }
+    }
+    catch_up(raft, &config.coin(None)?).await
+}
+
+/// Waits to apply the entries that other leaders have committed. Without a leader, the node serves
+/// from its local state unless that contradicts its configuration. In that case it keeps waiting:
+/// it may have missed a wallet move, and the cluster may need its vote.
+async fn catch_up(raft: &RaftNode, config: &CoinConfig) -> anyhow::Result<()> {
+    loop {
+        let is_current = raft.wait_until_current(CATCH_UP_TIMEOUT).await;
+        match check_identity(config, raft)? {
+            Some(error @ BootstrapError::IdentityMismatch { .. }) if is_current => {
+                return Err(error.into());
+            }
+            Some(error @ BootstrapError::IdentityMismatch { .. }) => {
+                tracing::warn!(%error, "waiting for a leader, whose ledger may be newer");
+                sleep(CATCH_UP_TIMEOUT).await;
+            }
+            _ if is_current => return Ok(()),
+            _ => {
+                tracing::warn!("no leader yet; serving from this node's local state");
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Rejects a daemon that is on another network.
+pub(super) async fn check_network(config: &CoinConfig) -> Result<(), BootstrapError> {
+    let checked = config.kind.check_network(config).await;
+    let unresponsive = checked.map_err(|error| BootstrapError::WrongNetwork {
+        key: config.key("daemon.urls"),
+        source: error.into(),
+    })?;
+    for error in unresponsive {
+        tracing::warn!(error, "daemon is not responding yet");
+    }
+    Ok(())
+}
+
+/// Returns the mismatch between the configured network or address and the ledger's, if any.
+pub(super) fn check_identity(
+    config: &CoinConfig,
+    cluster: &dyn Cluster,
+) -> anyhow::Result<Option<BootstrapError>> {
+    let (stored, former) = read(cluster, |state| {
+        let view = LedgerView::new(state);
+        Ok((view.settings()?.unwrap_or_default(), view.former_addresses()?))
+    })?;
+    let Some((key, configured, stored_value)) = config.identity_mismatch(&stored) else {
+        return Ok(None);
+    };
+    let address = &config.sections.pool.address;
+    if former.contains(address) {
+        return Ok(Some(BootstrapError::moved(address, &stored)));
+    }
+    Ok(Some(BootstrapError::IdentityMismatch {
+        key,
+        configured: configured.to_owned(),
+        stored: stored_value.to_owned(),
+        advice: match config.kind.coin().params.id.is_default() {
+            true => {
+                "correct the configuration, or use a different data_directory for a different \
+                 pool; to change the ledger's value, run `raftpool pool move-wallet` while a node \
+                 runs with that value"
+            }
+            false => {
+                "correct the configuration, or change the ledger's value with `raftpool pool \
+                 move-wallet`; then restart the node"
+            }
+        },
+    }))
+}
+
+/// Warns if the file has settings that were not applied.
+pub(super) fn compare_settings(config: &CoinConfig, stored: &Settings) -> anyhow::Result<()> {
+    if config.ledger_settings()? != *stored {
+        tracing::warn!(
+            coin = config.kind.coin().name,
+            "[settings] differs from the cluster's settings, which remain in effect; run \
+             `raftpool pool apply` to review and apply the changes"
+        );
+    }
+    Ok(())
+}
+
+/// Finalizes this binary's command version in a new cluster. If a member runs an older version,
+/// finalization is deferred as in any upgrade.
+async fn finalize_latest_version(raft: &RaftNode) {
+    let author = format!("node {}", raft.identity().node_id);
+    let finalized = raft.finalize(COMMAND_VERSION, &author, "cluster bootstrap");
+    if let Err(error) = finalized.await {
+        tracing::warn!(%error, "cannot finalize the latest command version");
+    }
+}
+
+/// Proposes the configured settings as the pool's initial settings.
+async fn propose_initial_settings(
+    cluster: &dyn Cluster,
+    config: &Config,
+    now_ms: u64,
+) -> anyhow::Result<()> {
+    let settings = config.raw.ledger_settings()?;
+    let node_id = config.raw.node.id;
+    let change = ChangeSettings {
+        replaces: None,
+        settings: Some(settings),
+        reason: "cluster bootstrap".into(),
+    };
+    let command = compose(format!("node {node_id}"), now_ms, Body::ChangeSettings(change));
+    let proposed = cluster.propose(command).await;
+    let outcome = match proposed {
+        Ok(committed) => committed.outcome,
+        // The current leader checks again whether settings exist.
+        Err(ProposeError::NotAccepted(reason) | ProposeError::Unknown(reason)) => {
+            tracing::warn!(reason, "the initial settings are not stored yet");
+            return Ok(());
+        }
+        Err(error @ ProposeError::Stopped(_)) => {
+            return Err(error).context("cannot store the initial settings");
+        }
+    };
+    match outcome {
+        Outcome::Done => Ok(()),
+        Outcome::Rejected(rejection) => Err(rejection).context("[settings]"),
+        other => bail!("cannot store the initial settings: unexpected outcome {other:?}"),
+    }
+}
+
+/// Returns the node's identity with a new epoch. It exceeds every epoch in the ledger and the data
+/// directory, even if the clock was set back.
+pub(super) fn identity(
+    cluster: &dyn Cluster,
+    node: &NodeSection,
+    now_ms: u64,
+) -> anyhow::Result<NodeIdentity> {
+    let node_id = node.id;
+    let newest = read(cluster, |state| LedgerView::new(state).batch_position(node_id))?;
+    let above = newest.map_or(1, |(epoch, _)| epoch.saturating_add(1));
+    let epoch = epoch::allocate(&node.data_directory, now_ms.max(above))?;
+    Ok(NodeIdentity { node_id, epoch })
+}

@@ -1,0 +1,163 @@
+//! Checks the node's time ([`crate::clock`]) against the chain and the voters, and rewinds a ledger
+//! whose time is ahead.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use prometheus::{IntGauge, Registry};
+use prost::Message;
+use raftpool_ledger::cluster::{ProposeError, read};
+use raftpool_ledger::command::RewindTime;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, Outcome, compose};
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_proto::node::{ClockRequest, NodeRequest, NodeResponse};
+use raftpool_raft::{ChangeError, RaftNode};
+use tokio::time::{Instant, sleep};
+
+use super::sampler::Observations;
+use crate::clock::{ClockGuard, TOLERANCE_MS, agree, confirmed_time, majority_time};
+use crate::coins::ChainClock;
+use crate::formatting::duration;
+use crate::system::{guard_clock, now_ms, wall_ms};
+
+/// Interval for comparing the system clock with the trusted time.
+const TICK: Duration = Duration::from_millis(100);
+/// Interval for querying the time sources. They are queried on every tick during the grace period
+/// of a disagreement.
+const QUERY_INTERVAL: Duration = Duration::from_secs(5);
+/// A disagreement is reported only after this period, because every start after some downtime
+/// begins with one.
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
+/// Timeout for one time source.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub(super) struct ClockMonitor {
+    guard: &'static ClockGuard,
+    raft: Arc<RaftNode>,
+    chain: ChainClock,
+    observed: Arc<Observations>,
+    offset: IntGauge,
+}
+
+/// Returns the ledger's time, or 0 if the ledger is unreadable, which is reported elsewhere.
+pub(super) fn ledger_time_ms(raft: &RaftNode) -> u64 {
+    read(raft, |state| LedgerView::new(state).time_ms()).unwrap_or_default()
+}
+
+impl ClockMonitor {
+    pub(super) fn new(
+        raft: Arc<RaftNode>,
+        chain: ChainClock,
+        observed: Arc<Observations>,
+        registry: &Registry,
+    ) -> prometheus::Result<Self> {
+        let offset = IntGauge::new(
+            "raftpool_clock_offset_seconds",
+            "Seconds by which the system clock is ahead of this node's trusted time, or 0 if they \
+             agree",
+        )?;
+        registry.register(Box::new(offset.clone()))?;
+        Ok(Self { guard: guard_clock(ledger_time_ms(&raft)), raft, chain, observed, offset })
+    }
+
+    /// Never returns.
+    pub(super) async fn run(self) {
+        let (mut queried_at, mut agreed_at) = (None::<Instant>, Instant::now());
+        loop {
+            let wall = wall_ms();
+            let offset_ms = wall.cast_signed() - self.guard.now_ms(wall).cast_signed();
+            self.offset.set(offset_ms / 1_000);
+            if offset_ms == 0 {
+                // Follow the slewing of the system clock.
+                self.guard.set(wall);
+                agreed_at = Instant::now();
+            }
+            let is_persistent = agreed_at.elapsed() > GRACE_PERIOD;
+            *self.observed.clock_offset_ms.lock() = is_persistent.then_some(offset_ms);
+            let is_due = queried_at.is_none_or(|at| at.elapsed() > QUERY_INTERVAL);
+            if is_due || offset_ms != 0 && !is_persistent {
+                self.confirm_time(offset_ms != 0).await;
+                queried_at = Some(Instant::now());
+            }
+            sleep(TICK).await;
+        }
+    }
+
+    /// Adopts a time that the chain or the voters confirm. The voters are queried even without a
+    /// clock jump, because the clock may have been wrong from the start.
+    async fn confirm_time(&self, has_jumped: bool) {
+        let majority_ms = self.majority_time_ms().await;
+        if !has_jumped && majority_ms.is_none_or(|time_ms| agree(time_ms, now_ms())) {
+            return;
+        }
+        let queried_at = Instant::now();
+        let chain = self.chain.time(QUERY_TIMEOUT).await;
+        let waited_ms = u64::try_from(queried_at.elapsed().as_millis()).unwrap_or(0);
+        let majority_ms = majority_ms.map(|time_ms| time_ms + waited_ms);
+        let trusted_ms = now_ms();
+        if let Some(time_ms) = confirmed_time(trusted_ms, wall_ms(), chain, majority_ms) {
+            if !agree(time_ms, trusted_ms) {
+                tracing::info!(
+                    from_ms = trusted_ms,
+                    time_ms,
+                    "adjusted the trusted time after confirmation"
+                );
+            }
+            self.guard.set(time_ms);
+        }
+    }
+
+    async fn majority_time_ms(&self) -> Option<u64> {
+        let (voters, own_id) = (self.raft.status().voters, self.raft.identity().node_id);
+        let request = NodeRequest { request: Some(Request::Clock(ClockRequest {})) };
+        let request = &request;
+        let reading = |node_id: u64| async move {
+            if node_id == own_id {
+                return Some(wall_ms());
+            }
+            let response =
+                self.raft.call_peer(node_id, request.encode_to_vec().into(), QUERY_TIMEOUT);
+            match NodeResponse::decode(response.await.ok()?).ok()?.response? {
+                Response::Clock(clock) => Some(clock.wall_ms),
+                _ => None,
+            }
+        };
+        let readings = join_all(voters.iter().copied().map(reading)).await;
+        majority_time(&Vec::from_iter(readings.into_iter().flatten()), voters.len())
+    }
+}
+
+/// Rewinds the ledger's time to this node's, and returns a description of the result.
+pub(super) async fn set_time(
+    raft: &RaftNode,
+    author: String,
+    reason: String,
+    is_forced: bool,
+) -> Result<String, ChangeError> {
+    let (ledger_ms, time_ms) = (ledger_time_ms(raft), wall_ms());
+    if is_forced {
+        guard_clock(ledger_ms).set(time_ms);
+    } else if !agree(time_ms, now_ms()) {
+        return Err(ChangeError::Rejected(
+            "neither the chain nor the other nodes confirm this host's clock; correct the clock, \
+             or use --force to trust it"
+                .into(),
+        ));
+    }
+    let Some(by_ms) = ledger_ms.checked_sub(time_ms).filter(|by| *by > TOLERANCE_MS) else {
+        return Ok(
+            "the node is using the system clock, and the ledger's time is not ahead of it".into()
+        );
+    };
+    let command = compose(author, time_ms, Body::RewindTime(RewindTime { time_ms, reason }));
+    match raft.propose(command).await.map(|done| done.outcome) {
+        Ok(Outcome::Rejected(rejection)) => Err(ChangeError::Rejected(rejection.to_string())),
+        Ok(_) => Ok(format!("the ledger's time was set back by {}", duration(by_ms))),
+        Err(ProposeError::NotAccepted(reason)) => Err(ChangeError::Rejected(reason)),
+        Err(error) => Err(ChangeError::Unknown(error.to_string())),
+    }
+}

@@ -1,0 +1,283 @@
+//! Provides the API with this process's live state.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use raftpool_api::dto::open_enum::ApiEnum;
+use raftpool_api::dto::rejection;
+use raftpool_api::dto::rejects_by_name;
+use raftpool_api::dto::worker::Session;
+use raftpool_api::{BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo};
+use raftpool_payout::{Alarm, ServiceStatus};
+use raftpool_raft::RaftNode;
+use raftpool_stratum::{SessionSnapshot, WorkerRejections};
+
+use super::coin::{NodeCoin, NodeCoins};
+use super::drain::DrainState;
+use super::serving::{Mining, Serving};
+use crate::formatting::duration;
+use crate::system::{Moment, now_ms};
+
+/// Interval of the heartbeat that shows that the runtime is responsive.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Heartbeat age at which the process counts as hung.
+const HEARTBEAT_AGE_MAX: Duration = Duration::from_secs(10);
+
+/// Template age above which miners should be sent to another node.
+const TEMPLATE_AGE_MAX_MS: u64 = 60_000;
+
+/// Maximum number of committed but unapplied entries, about one second's worth at peak load. A node
+/// with more reports a problem and receives no new miners.
+pub(super) const LAG_MAX: u64 = 1_000;
+
+/// Live information about the node and one of its coins.
+pub(super) struct LiveInfo {
+    raft: Arc<RaftNode>,
+    coin: Arc<NodeCoin>,
+    coins: NodeCoins,
+    drain: DrainState,
+    started: Moment,
+    start: Instant,
+    /// Time of the latest heartbeat, in milliseconds since `start`.
+    heartbeat_ms: Arc<AtomicU64>,
+}
+
+impl LiveInfo {
+    /// Starts the heartbeat, and returns one instance per coin in the order of `coins`.
+    pub(super) fn start(
+        raft: &Arc<RaftNode>,
+        coins: &NodeCoins,
+        drain: &DrainState,
+    ) -> Vec<Arc<Self>> {
+        let (start, heartbeat_ms) = (Instant::now(), Arc::new(AtomicU64::new(0)));
+        tokio::spawn(run_heartbeat(start, heartbeat_ms.clone()));
+        let for_coin = |coin: &Arc<NodeCoin>| {
+            Arc::new(Self {
+                raft: raft.clone(),
+                coin: coin.clone(),
+                coins: coins.clone(),
+                drain: drain.clone(),
+                started: Moment::now(),
+                start,
+                heartbeat_ms: heartbeat_ms.clone(),
+            })
+        };
+        coins.iter().map(for_coin).collect()
+    }
+
+    fn serving_condition(&self) -> Condition {
+        match self.coin.serving.stratum_addresses() {
+            Some(addresses) => {
+                let detail = format!("{} miner listeners are open", addresses.len());
+                Condition::new("serving", true, detail)
+            }
+            None => Condition::new("serving", false, self.coin.wait_reason(&self.raft)),
+        }
+    }
+
+    /// Only a hint, because this coin's miners are not affected.
+    fn other_coins_condition(&self) -> Option<Condition> {
+        let others = self.coins.iter().filter(|coin| coin.id != self.coin.id);
+        let failures: Vec<_> = others.filter_map(|coin| coin.failure()).collect();
+        (!failures.is_empty()).then(|| Condition::hint("other_coins", false, failures.join("; ")))
+    }
+
+    fn template_condition(serving: &Serving) -> Condition {
+        const NAME: &str = "template_fresh";
+        match serving.chain.template() {
+            None => Condition::new(NAME, false, "no block template yet"),
+            Some(template) => {
+                let age_ms = now_ms().saturating_sub(template.received_at_ms);
+                let age = duration(age_ms);
+                let detail = format!("height {}, {age} old", template.height);
+                Condition::new(NAME, age_ms < TEMPLATE_AGE_MAX_MS, detail)
+            }
+        }
+    }
+
+    /// Checks how far the ledger is behind the locally known commit index. A partitioned node does
+    /// not know the true index, but the quorum check detects that case.
+    fn lag_condition(&self) -> Condition {
+        let status = self.raft.status();
+        let (committed, applied) = (status.committed_index, status.applied_index);
+        let lag = committed.unwrap_or(0).saturating_sub(applied.unwrap_or(0));
+        let detail =
+            format!("{lag} committed entries are not yet applied to the ledger (limit {LAG_MAX})");
+        Condition::new("caught_up", lag <= LAG_MAX, detail)
+    }
+
+    fn drain_condition(&self) -> Condition {
+        let detail = match self.drain.get() {
+            None => "the node is not draining".to_owned(),
+            Some((phase, since_ms)) => {
+                let elapsed = duration(now_ms().saturating_sub(since_ms));
+                format!("the node is draining: {} for {elapsed}", phase.wire_name())
+            }
+        };
+        Condition::new("not_draining", !self.drain.is_draining(), detail)
+    }
+
+    /// Only a hint, because moving miners would not help: all nodes share the same payouts.
+    fn payout_condition(serving: &Serving) -> Condition {
+        let status = serving.payouts.status();
+        let alarms = payout_alarms(&status);
+        let detail = match alarms.is_empty() {
+            true => payout_status(status),
+            false => alarms.join("; "),
+        };
+        Condition::hint("payouts", alarms.is_empty(), detail)
+    }
+
+    fn daemon_condition(serving: &Serving) -> Condition {
+        let health = serving.chain.daemons();
+        let healthy = health.iter().filter(|daemon| daemon.healthy).count();
+        let mut detail = format!("{healthy} of {} daemons are usable", health.len());
+        for daemon in &health {
+            if let Some(problem) = &daemon.problem {
+                detail.push_str(&format!("; {}: {problem}", daemon.name));
+            }
+        }
+        // Miners can also get jobs from another node's daemon.
+        let is_served = healthy > 0 || Self::template_condition(serving).met;
+        Condition::new("daemon", is_served, detail)
+    }
+}
+
+impl NodeInfoSource for LiveInfo {
+    fn liveness(&self) -> Condition {
+        let heartbeat = Duration::from_millis(self.heartbeat_ms.load(Ordering::Relaxed));
+        let idle = self.start.elapsed().saturating_sub(heartbeat);
+        let idle_ms = u64::try_from(idle.as_millis()).unwrap_or(u64::MAX);
+        let detail = format!("the main loop last ran {} ago", duration(idle_ms));
+        Condition::new("main_loop", idle < HEARTBEAT_AGE_MAX, detail)
+    }
+
+    fn conditions(&self) -> Vec<Condition> {
+        let storage = match self.raft.status().stopped {
+            None => Condition::new("storage", true, "the log accepts writes"),
+            Some(reason) => Condition::new("storage", false, reason),
+        };
+        let mut conditions =
+            vec![storage, self.lag_condition(), self.drain_condition(), self.serving_condition()];
+        self.coin.serving.inspect(|serving| {
+            conditions.extend([
+                Self::daemon_condition(serving),
+                Self::template_condition(serving),
+                Self::payout_condition(serving),
+            ]);
+            conditions.extend(serving.chain.conditions());
+        });
+        conditions.extend(self.other_coins_condition());
+        conditions
+    }
+
+    fn node(&self) -> NodeInfo {
+        let stability_heights = self.coin.constants.stability_heights;
+        let info = self.coin.serving.inspect(|serving| {
+            let (status, mining) = (serving.payouts.status(), serving.mining.as_ref());
+            NodeInfo {
+                build: build_info(),
+                started_at_ms: self.started.ms(),
+                miner_connections: mining.map_or(0, |it| it.stratum.connections() as u64),
+                daemons: serving.chain.daemons(),
+                template: serving.chain.template(),
+                stability_heights,
+                payout: PayoutInfo {
+                    alarms: payout_alarms(&status),
+                    status: payout_status(status),
+                },
+            }
+        });
+        info.unwrap_or_else(|| NodeInfo {
+            build: build_info(),
+            started_at_ms: self.started.ms(),
+            miner_connections: 0,
+            daemons: Vec::new(),
+            template: None,
+            stability_heights,
+            payout: PayoutInfo { status: self.coin.wait_reason(&self.raft), alarms: Vec::new() },
+        })
+    }
+
+    fn sessions(&self, address: &str, worker: &str) -> Vec<Session> {
+        let sessions = |mining: &Mining| mining.stratum.sessions_of(address);
+        let found = self.coin.serving.inspect_mining(sessions);
+        let found = found.unwrap_or_default().into_iter();
+        let matching = found.filter(|session| session.worker == worker);
+        matching.map(session).collect()
+    }
+
+    fn rejected_workers(&self, address: &str) -> Vec<rejection::RefusedWorker> {
+        let workers = |mining: &Mining| mining.stratum.worker_rejections(address);
+        let found = self.coin.serving.inspect_mining(workers).unwrap_or_default();
+        found.into_iter().map(rejected_worker).collect()
+    }
+}
+
+/// Converts a session to its public form, which omits the remote address.
+fn session(snapshot: SessionSnapshot) -> Session {
+    Session {
+        protocol: snapshot.protocol.name().into(),
+        is_tls: snapshot.is_encrypted,
+        user_agent: Some(snapshot.agent).filter(|agent| !agent.is_empty()),
+        connected_at_ms: snapshot.connected_at_ms,
+        difficulty: (snapshot.difficulty > 0).then(|| snapshot.difficulty.into()),
+        last_share_at_ms: (snapshot.last_share_at_ms > 0).then_some(snapshot.last_share_at_ms),
+        accepted: snapshot.accepted,
+        rejects: rejects_by_name(snapshot.rejects),
+    }
+}
+
+fn rejected_worker(worker: WorkerRejections) -> rejection::RefusedWorker {
+    rejection::RefusedWorker {
+        name: worker.worker,
+        first_at_ms: worker.first_at_ms,
+        last_at_ms: worker.last_at_ms,
+        rejects: rejects_by_name(worker.rejects),
+        logins: worker.logins,
+        last_words: worker.last_message,
+    }
+}
+
+fn build_info() -> BuildInfo {
+    BuildInfo {
+        version: env!("CARGO_PKG_VERSION").into(),
+        revision: crate::embedded::get().revision.map(Into::into),
+    }
+}
+
+/// Describes the latest payout step.
+pub(super) fn payout_status(status: ServiceStatus) -> String {
+    let step = status.payouts.map(|last| last.step.to_string());
+    step.unwrap_or_else(|| "not started".into())
+}
+
+/// Formats the block and payout alarms that need an operator.
+pub(super) fn payout_alarms(status: &ServiceStatus) -> Vec<String> {
+    let line = |alarm: &Alarm| format!("{}: {}", alarm.kind, alarm.detail);
+    status.alarms.iter().map(line).collect()
+}
+
+/// Returns the reason why the node is not serving yet.
+pub(super) fn wait_reason(raft: &RaftNode) -> String {
+    match raft.status().joined {
+        true => "waiting for the pool's settings".into(),
+        false => {
+            "waiting to join a cluster (empty data directory): run `raftpool cluster init` here \
+             to bootstrap a cluster, or `raftpool cluster add` on a member to add this node"
+                .into()
+        }
+    }
+}
+
+/// Updates the heartbeat, which shows that the runtime still schedules tasks.
+async fn run_heartbeat(start: Instant, heartbeat_ms: Arc<AtomicU64>) {
+    let mut ticks = tokio::time::interval(HEARTBEAT_INTERVAL);
+    loop {
+        ticks.tick().await;
+        let now_ms = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
+        heartbeat_ms.store(now_ms, Ordering::Relaxed);
+    }
+}

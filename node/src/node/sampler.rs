@@ -1,0 +1,155 @@
+//! Samples the parts of a node's report that need I/O: metrics, disk space and the key check.
+//!
+//! They are sampled periodically, so that reports can be built from memory.
+
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use prometheus::{IntGauge, Registry};
+use raftpool_api::dto::panel::Gauges;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::view::LedgerView;
+use raftpool_raft::RaftNode;
+use raftpool_secrets::Keyring;
+use tokio::sync::watch;
+use tokio::time::{Instant, MissedTickBehavior};
+use tokio_util::sync::CancellationToken;
+
+use super::accounts::keys::KeyStatus;
+use super::archive::NodeArchive;
+use super::coin::NodeCoins;
+use super::onboarding::NodeGateways;
+use crate::disk::{Level, Space};
+
+const INTERVAL: Duration = Duration::from_secs(5);
+
+/// The latest observations of the background tasks.
+#[derive(Default)]
+pub(super) struct Observations {
+    pub(super) key_status: watch::Sender<KeyStatus>,
+    /// The free space level and the free bytes.
+    pub(super) disk: Mutex<(Level, u64)>,
+    /// How far the system clock is ahead of the trusted time, once the offset has persisted.
+    pub(super) clock_offset_ms: Mutex<Option<i64>>,
+    pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
+    pub(super) archive: OnceLock<Arc<NodeArchive>>,
+    pub(super) gateways: OnceLock<Arc<NodeGateways>>,
+}
+
+/// The longest recent share interval of any node. It is kept for as long as a gap between shares
+/// that began under it can last.
+#[derive(Default)]
+pub(super) struct RecentInterval(Option<(Instant, u64)>);
+
+impl RecentInterval {
+    pub(super) fn record(&mut self, interval_ms: u64) {
+        let is_kept = |(at, longest_ms): (Instant, u64)| {
+            longest_ms > interval_ms && at.elapsed() < Duration::from_millis(longest_ms) * 20
+        };
+        if !self.0.is_some_and(is_kept) {
+            self.0 = Some((Instant::now(), interval_ms));
+        }
+    }
+
+    pub(super) fn longest_ms(&self) -> u64 {
+        self.0.map_or(0, |(_, longest_ms)| longest_ms)
+    }
+}
+
+/// Periodically updates the [`Observations`] and each coin's gauges.
+pub(super) struct HealthSampler {
+    raft: Arc<RaftNode>,
+    keys: Option<Arc<Keyring>>,
+    coins: NodeCoins,
+    mismatch: IntGauge,
+    directory: PathBuf,
+    free_bytes: IntGauge,
+    observed: Arc<Observations>,
+}
+
+impl HealthSampler {
+    pub(super) fn new(
+        raft: Arc<RaftNode>,
+        keys: Option<Arc<Keyring>>,
+        coins: NodeCoins,
+        registry: &Registry,
+        directory: PathBuf,
+        observed: Arc<Observations>,
+    ) -> prometheus::Result<Self> {
+        let mismatch = IntGauge::new(
+            "raftpool_accounts_key_mismatch",
+            "1 if this node is missing a key that encrypts accounts in the ledger",
+        )?;
+        registry.register(Box::new(mismatch.clone()))?;
+        let free_bytes = IntGauge::new(
+            "raftpool_disk_free_bytes",
+            "Free space in bytes on the file system of the data directory",
+        )?;
+        registry.register(Box::new(free_bytes.clone()))?;
+        Ok(Self { raft, keys, coins, mismatch, directory, free_bytes, observed })
+    }
+
+    /// Runs until `stop` is cancelled. No ledger read is in progress when it returns.
+    pub(super) async fn run(self, stop: CancellationToken) {
+        let sampler = Arc::new(self);
+        let mut ticks = tokio::time::interval(INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        while stop.run_until_cancelled(ticks.tick()).await.is_some() {
+            let sampler = sampler.clone();
+            // The panic hook has already printed any panic, and the next sample may succeed.
+            let _ = tokio::task::spawn_blocking(move || sampler.sample()).await;
+        }
+    }
+
+    fn sample(&self) {
+        let status = self.raft.status();
+        if let Ok(space) = Space::of(&self.directory) {
+            let level = space.level(status.log.database_bytes + status.state.database_bytes);
+            *self.observed.disk.lock() = (level, space.free_bytes);
+            self.free_bytes.set(space.free_bytes.cast_signed());
+        }
+        let is_voter = status.voters.contains(&self.raft.identity().node_id);
+        let key_status = read(&*self.raft, |state| {
+            KeyStatus::of(&LedgerView::new(state), self.keys.as_deref(), is_voter)
+        });
+        // An unreadable ledger has its own alert.
+        if let Ok(key_status) = key_status {
+            let before = self.observed.key_status.send_replace(key_status.clone());
+            self.mismatch.set(key_status.problem.is_some().into());
+            if key_status.problem.is_some() && key_status != before {
+                tracing::error!(
+                    trouble = key_status.problem,
+                    "this node is missing an account encryption key"
+                );
+            }
+        }
+        let node = Gauges::from_registry(&self.coins[0].registry);
+        for coin in self.coins.iter() {
+            let gauges = match coin.id.is_default() {
+                true => node.clone(),
+                false => with_node_gauges(Gauges::from_registry(&coin.registry), node.clone()),
+            };
+            *coin.gauges.lock() = gauges;
+        }
+    }
+}
+
+/// Adds the process-wide gauges to a coin's, excluding those of the default coin.
+fn with_node_gauges(mut coin: Gauges, node: Gauges) -> Gauges {
+    let certificates = node.certificates.into_iter();
+    let shared = certificates.filter(|certificate| certificate.purpose != "stratum");
+    coin.certificates.extend(shared);
+    Gauges {
+        backup_at_ms: node.backup_at_ms,
+        backup_copied_at_ms: node.backup_copied_at_ms,
+        backup_failures: node.backup_failures,
+        backup_copy_failures: node.backup_copy_failures,
+        is_api_certificate_faulty: node.is_api_certificate_faulty,
+        stopped_at_ms: node.stopped_at_ms,
+        is_ledger_unreadable: node.is_ledger_unreadable,
+        notice_wait_ms: node.notice_wait_ms,
+        ..coin
+    }
+}

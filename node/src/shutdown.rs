@@ -1,0 +1,63 @@
+//! Shutdown triggers: Ctrl-C, SIGTERM, or the exit of the parent process.
+
+use anyhow::Context;
+use tokio::io::AsyncReadExt;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+/// Listens for shutdown requests.
+pub(crate) struct ShutdownSignal {
+    terminate: Signal,
+    interrupt: Signal,
+    on_stdin_close: bool,
+}
+
+/// The source of a shutdown request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ShutdownRequest {
+    /// A signal, which allows time for a graceful shutdown.
+    BySignal(&'static str),
+    /// The parent process has exited or wants an immediate exit.
+    StdinClosed,
+}
+
+impl ShutdownSignal {
+    /// Installs the signal handlers. Afterwards, no signal is lost and none terminates the process
+    /// by default.
+    pub(crate) fn listen(on_stdin_close: bool) -> anyhow::Result<Self> {
+        Ok(Self {
+            terminate: signal(SignalKind::terminate())
+                .context("cannot install the SIGTERM handler")?,
+            interrupt: signal(SignalKind::interrupt())
+                .context("cannot install the SIGINT handler")?,
+            on_stdin_close,
+        })
+    }
+
+    /// Waits for the next shutdown request.
+    pub(crate) async fn received(&mut self) -> ShutdownRequest {
+        tokio::select! {
+            _ = self.terminate.recv() => ShutdownRequest::BySignal("SIGTERM"),
+            _ = self.interrupt.recv() => ShutdownRequest::BySignal("interrupt"),
+            () = stdin_closed(), if self.on_stdin_close => ShutdownRequest::StdinClosed,
+        }
+    }
+}
+
+/// Waits for a shutdown request or for standard output to close, and returns the cause.
+pub(crate) async fn requested(on_stdin_close: bool) -> anyhow::Result<&'static str> {
+    let mut signals = ShutdownSignal::listen(on_stdin_close)?;
+    let received = tokio::select! {
+        received = signals.received() => received,
+        () = crate::output::closed() => return Ok("standard output closed"),
+    };
+    Ok(match received {
+        ShutdownRequest::BySignal(name) => name,
+        ShutdownRequest::StdinClosed => "standard input closed",
+    })
+}
+
+async fn stdin_closed() {
+    let mut stdin = tokio::io::stdin();
+    let mut ignored = [0; 256];
+    while matches!(stdin.read(&mut ignored).await, Ok(count) if count > 0) {}
+}

@@ -1,0 +1,321 @@
+//! Tracks the rejections of workers that are not in the ledger, so that their owners can see why a
+//! running miner earns nothing.
+//!
+//! Names cost nothing to create, so this state is not replicated (guarantee P9). It is held in this
+//! node's memory and lost on exit. It is bounded: each IP address holds a limited number of
+//! workers, and both workers and addresses are evicted least recently used first. A client that
+//! invents names therefore evicts only its own entries. When a worker's first share is accepted,
+//! its earlier rejections are reported to the ledger (see `share::reports`).
+
+use std::collections::{BTreeMap, HashMap};
+use std::net::IpAddr;
+
+use parking_lot::Mutex;
+use prometheus::IntGauge;
+use raftpool_ledger::command::RejectReason;
+
+use crate::dialect::rejection::RequestRejection;
+use crate::metrics::gauge_value;
+
+/// Maximum number of IP addresses that are tracked.
+const SOURCES_MAX: usize = 1_024;
+/// Maximum number of workers per IP address.
+const WORKERS_MAX: usize = 32;
+/// How long a worker is kept after its last rejection.
+const RETENTION_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// Identifies a worker at one IP address.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct WorkerKey<'a> {
+    /// The IP address, or the first address of its network.
+    pub(crate) source: IpAddr,
+    pub(crate) address: &'a str,
+    pub(crate) worker: &'a str,
+}
+
+/// One worker's rejections on this node that are not in the ledger.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct WorkerRejections {
+    pub worker: String,
+    /// Time of the first rejection, in milliseconds since the Unix epoch.
+    pub first_at_ms: u64,
+    /// Time of the last rejection, in milliseconds since the Unix epoch.
+    pub last_at_ms: u64,
+    /// Rejected shares by reason. Once the worker has an accepted share, these are in the ledger
+    /// instead.
+    pub rejects: BTreeMap<RejectReason, u64>,
+    /// Rejected logins by reason label.
+    pub logins: BTreeMap<&'static str, u64>,
+    /// The last error message sent to the miner.
+    pub last_message: String,
+}
+
+struct NewWorker {
+    address: String,
+    rejections: WorkerRejections,
+}
+
+/// The workers of one IP address, with the most recently rejected one last.
+#[derive(Default)]
+struct Source {
+    used: u64,
+    workers: Vec<NewWorker>,
+}
+
+#[derive(Default)]
+struct Table {
+    sources: HashMap<IpAddr, Source>,
+    /// The sources in order of last use.
+    by_use: BTreeMap<u64, IpAddr>,
+    uses: u64,
+    workers: usize,
+}
+
+/// A bounded table of the rejections of new workers.
+pub(crate) struct NewWorkers {
+    table: Mutex<Table>,
+    gauge: IntGauge,
+}
+
+impl NewWorkers {
+    /// Creates an empty table. `gauge` tracks the number of workers in it.
+    pub(crate) fn new(gauge: IntGauge) -> Self {
+        Self { table: Mutex::default(), gauge }
+    }
+
+    /// Records a rejected share.
+    pub(crate) fn note_reject(
+        &self,
+        key: WorkerKey<'_>,
+        reason: RejectReason,
+        message: &str,
+        now_ms: u64,
+    ) {
+        self.note(key, message, now_ms, |rejections| {
+            *rejections.rejects.entry(reason).or_default() += 1;
+        });
+    }
+
+    /// Records a rejected login.
+    pub(crate) fn note_login(&self, key: WorkerKey<'_>, rejection: &RequestRejection, now_ms: u64) {
+        self.note(key, &rejection.message, now_ms, |rejections| {
+            *rejections.logins.entry(rejection.kind.label()).or_default() += 1;
+        });
+    }
+
+    fn note(
+        &self,
+        key: WorkerKey<'_>,
+        message: &str,
+        now_ms: u64,
+        count: impl FnOnce(&mut WorkerRejections),
+    ) {
+        let mut table = self.table.lock();
+        let mut is_added = false;
+        let workers = &mut table.source(key.source).workers;
+        let mut new_worker = match workers.iter().position(|one| one.is(&key)) {
+            Some(index) => workers.remove(index),
+            None if workers.len() >= WORKERS_MAX => {
+                workers.remove(0);
+                NewWorker::new(&key, now_ms)
+            }
+            None => {
+                is_added = true;
+                NewWorker::new(&key, now_ms)
+            }
+        };
+        count(&mut new_worker.rejections);
+        new_worker.rejections.last_at_ms = now_ms;
+        message.clone_into(&mut new_worker.rejections.last_message);
+        workers.push(new_worker);
+        table.workers += usize::from(is_added);
+        self.gauge.set(gauge_value(table.workers));
+    }
+
+    /// Removes a worker that the ledger now knows, and returns its rejected share counts.
+    pub(crate) fn take(&self, key: WorkerKey<'_>) -> BTreeMap<RejectReason, u64> {
+        let mut table = self.table.lock();
+        let Some(source) = table.sources.get_mut(&key.source) else {
+            return BTreeMap::new();
+        };
+        let Some(index) = source.workers.iter().position(|one| one.is(&key)) else {
+            return BTreeMap::new();
+        };
+        let new_worker = source.workers.remove(index);
+        table.workers -= 1;
+        table.drop_empty(key.source);
+        self.gauge.set(gauge_value(table.workers));
+        new_worker.rejections.rejects
+    }
+
+    /// Returns the rejections of a miner's workers, sorted by worker name.
+    pub(crate) fn of(&self, address: &str) -> Vec<WorkerRejections> {
+        let mut found = BTreeMap::new();
+        let table = self.table.lock();
+        let all = table.sources.values().flat_map(|source| &source.workers);
+        for NewWorker { rejections, .. } in all.filter(|one| one.address == address) {
+            found
+                .entry(rejections.worker.clone())
+                .and_modify(|sum| rejections.add_to(sum))
+                .or_insert_with(|| rejections.clone());
+        }
+        found.into_values().collect()
+    }
+
+    /// Removes workers without a recent rejection. Call it periodically.
+    pub(crate) fn prune(&self, now_ms: u64) {
+        let mut table = self.table.lock();
+        let sources: Vec<_> = table.sources.keys().copied().collect();
+        for ip in sources {
+            if let Some(source) = table.sources.get_mut(&ip) {
+                let is_recent = |one: &NewWorker| {
+                    now_ms.saturating_sub(one.rejections.last_at_ms) < RETENTION_MS
+                };
+                let before = source.workers.len();
+                source.workers.retain(is_recent);
+                let removed = before - source.workers.len();
+                table.workers -= removed;
+            }
+            table.drop_empty(ip);
+        }
+        self.gauge.set(gauge_value(table.workers));
+    }
+}
+
+impl Table {
+    /// Returns the entry for `ip`, creating it if necessary, and marks it as most recently used.
+    fn source(&mut self, ip: IpAddr) -> &mut Source {
+        if self.sources.len() >= SOURCES_MAX
+            && !self.sources.contains_key(&ip)
+            && let Some((_, oldest)) = self.by_use.pop_first()
+            && let Some(removed) = self.sources.remove(&oldest)
+        {
+            self.workers -= removed.workers.len();
+        }
+        self.uses += 1;
+        let source = self.sources.entry(ip).or_default();
+        self.by_use.remove(&source.used);
+        source.used = self.uses;
+        self.by_use.insert(self.uses, ip);
+        source
+    }
+
+    fn drop_empty(&mut self, ip: IpAddr) {
+        if let Some(source) = self.sources.get(&ip)
+            && source.workers.is_empty()
+        {
+            self.by_use.remove(&source.used);
+            self.sources.remove(&ip);
+        }
+    }
+}
+
+impl NewWorker {
+    fn new(key: &WorkerKey<'_>, now_ms: u64) -> Self {
+        Self {
+            address: key.address.into(),
+            rejections: WorkerRejections {
+                worker: key.worker.into(),
+                first_at_ms: now_ms,
+                ..WorkerRejections::default()
+            },
+        }
+    }
+
+    fn is(&self, key: &WorkerKey<'_>) -> bool {
+        self.address == key.address && self.rejections.worker == key.worker
+    }
+}
+
+impl WorkerRejections {
+    /// Adds these rejections to `sum`, which belongs to the same worker at another IP address.
+    fn add_to(&self, sum: &mut WorkerRejections) {
+        for (reason, count) in &self.rejects {
+            *sum.rejects.entry(*reason).or_default() += count;
+        }
+        for (reason, count) in &self.logins {
+            *sum.logins.entry(reason).or_default() += count;
+        }
+        sum.first_at_ms = sum.first_at_ms.min(self.first_at_ms);
+        if self.last_at_ms > sum.last_at_ms {
+            sum.last_at_ms = self.last_at_ms;
+            self.last_message.clone_into(&mut sum.last_message);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tracker() -> NewWorkers {
+        NewWorkers::new(IntGauge::new("workers", "of a test").unwrap())
+    }
+
+    fn key<'a>(host: u32, address: &'a str, worker: &'a str) -> WorkerKey<'a> {
+        WorkerKey { source: IpAddr::from(host.to_be_bytes()), address, worker }
+    }
+
+    #[test]
+    fn rejections_are_summed_over_ip_addresses() {
+        let newcomers = tracker();
+        let reason = RejectReason::LowDifficulty;
+        newcomers.note_reject(key(1, "xet:a", "rig"), reason, "too low", 10);
+        newcomers.note_reject(key(1, "xet:a", "rig"), RejectReason::Stale, "old", 20);
+        newcomers.note_reject(key(2, "xet:a", "rig"), reason, "too low, again", 30);
+        newcomers.note_reject(key(2, "xet:b", "rig"), reason, "too low", 40);
+        let found = newcomers.of("xet:a");
+        let expected = WorkerRejections {
+            worker: "rig".into(),
+            first_at_ms: 10,
+            last_at_ms: 30,
+            rejects: BTreeMap::from([(reason, 2), (RejectReason::Stale, 1)]),
+            logins: BTreeMap::new(),
+            last_message: "too low, again".into(),
+        };
+        assert_eq!(found, [expected]);
+
+        let taken = newcomers.take(key(1, "xet:a", "rig"));
+        assert_eq!(taken, BTreeMap::from([(reason, 1), (RejectReason::Stale, 1)]));
+        assert!(newcomers.take(key(1, "xet:a", "rig")).is_empty());
+        assert_eq!(newcomers.gauge.get(), 2);
+        newcomers.prune(30 + RETENTION_MS);
+        assert_eq!(newcomers.of("xet:a"), []);
+        assert_eq!(newcomers.of("xet:b").len(), 1);
+        newcomers.prune(40 + RETENTION_MS);
+        let table = newcomers.table.lock();
+        assert!(table.sources.is_empty() && table.by_use.is_empty());
+    }
+
+    #[test]
+    fn name_flood_evicts_only_entries_of_its_own_ip_address() {
+        let newcomers = tracker();
+        let reason = RejectReason::Malformed;
+        newcomers.note_reject(key(1, "xet:a", "honest"), reason, "", 0);
+        for number in 0..10_000 {
+            let name = format!("evil-{number}");
+            newcomers.note_reject(key(2, "xet:a", &name), reason, "", number);
+        }
+        let names: Vec<_> = newcomers.of("xet:a");
+        assert_eq!(names.len(), WORKERS_MAX + 1);
+        assert!(names.iter().any(|one| one.worker == "honest"));
+        assert!(names.iter().any(|one| one.worker == "evil-9999"));
+    }
+
+    #[test]
+    fn least_recently_used_ip_address_is_evicted() {
+        let newcomers = tracker();
+        let reason = RejectReason::Malformed;
+        let bound = u32::try_from(SOURCES_MAX).unwrap();
+        for host in 0..bound {
+            newcomers.note_reject(key(host, "xet:a", &host.to_string()), reason, "", 0);
+        }
+        newcomers.note_reject(key(0, "xet:a", "0"), reason, "", 0);
+        newcomers.note_reject(key(bound, "xet:a", "last"), reason, "", 0);
+        let found = newcomers.of("xet:a");
+        assert_eq!(found.len(), SOURCES_MAX);
+        let has = |name: &str| found.iter().any(|one| one.worker == name);
+        assert!(has("0") && has("last") && !has("1") && has("2"));
+        assert_eq!(newcomers.gauge.get(), i64::from(bound));
+    }
+}

@@ -1,0 +1,89 @@
+//! Share handling common to getwork and Xatum. The miner receives and submits the complete work,
+//! and may change the nonce, the timestamp and the end of the extra nonce.
+
+use std::sync::Arc;
+
+use raftpool_coin::Job as _;
+use raftpool_ledger::command::RejectReason;
+use raftpool_stratum::{Client, RequestId, RequestRejection, SubmittedShare};
+
+use crate::coin::Context;
+use crate::jobs::Job;
+use crate::sent_works::{InvalidWork, SentWorks};
+use crate::work::{Work, may_meet};
+
+/// Issues work and validates submissions for one connection.
+pub(crate) struct WorkTracker {
+    client: Arc<Client>,
+    sent: SentWorks,
+}
+
+/// An unverified share.
+pub(crate) struct SubmittedWork {
+    /// The work, or its parse error.
+    pub(crate) work: Result<Work, &'static str>,
+    /// The hash claimed by the miner. Only ever used to reject the share.
+    pub(crate) claimed_hash: Option<[u8; 32]>,
+}
+
+impl WorkTracker {
+    pub(crate) fn new(client: Arc<Client>) -> Self {
+        Self { client, sent: SentWorks::default() }
+    }
+
+    /// Returns the work for a job, with a unique extra nonce, and its share difficulty. Returns
+    /// `None` until the miner is authorized.
+    pub(crate) fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<(Work, u64)> {
+        let difficulty = context.difficulty_for(&self.client, job)?;
+        let number = context.unique_number();
+        let extra_nonce = context.coin().extra_nonces.numbered(number);
+        let work = job.work(0, extra_nonce);
+        let oldest_known = context.coin().jobs.oldest_number();
+        self.sent.record(number, job, difficulty, oldest_known);
+        Some((work, difficulty))
+    }
+
+    /// Queues a share for verification. The result is delivered on the client's channel.
+    ///
+    /// # Errors
+    ///
+    /// Returns the rejection immediately if the share fails a cheap check.
+    pub(crate) fn submit(
+        &self,
+        submission: SubmittedWork,
+        context: &Context,
+    ) -> Result<(), RequestRejection> {
+        let reject = |reason, message: &str| Err(context.reject(&self.client, reason, message));
+        let work = match submission.work {
+            Ok(work) => work,
+            Err(message) => return reject(RejectReason::Malformed, message),
+        };
+        let found = self.sent.find(
+            &work,
+            &context.coin().extra_nonces,
+            context.coin().jobs.oldest_number(),
+        );
+        let (job, difficulty) = match found {
+            Ok(found) => found,
+            Err(InvalidWork::JobNotFound) => return Err(context.reject_unknown_job(&self.client)),
+            Err(InvalidWork::Expired(height)) => {
+                let newest = context.coin().jobs.newest().map(|job| job.height());
+                let heights_late = newest.unwrap_or(height).saturating_sub(height);
+                return Err(context.reject_expired_job(&self.client, heights_late));
+            }
+            // A wrong clock does not count towards a ban.
+            Err(error @ (InvalidWork::TimestampTooEarly(_) | InvalidWork::TimestampTooLate(_))) => {
+                let (reason, message) = (RejectReason::Malformed, error.to_string());
+                return Err(context.reject_without_fault(&self.client, reason, &message));
+            }
+            Err(error) => return reject(RejectReason::Malformed, &error.to_string()),
+        };
+        if let Some(hash) = submission.claimed_hash
+            && !may_meet(hash, difficulty)
+        {
+            return Err(context.reject_low_difficulty(&self.client, difficulty));
+        }
+        let submitted = SubmittedShare { id: RequestId::null(), job, work, difficulty };
+        context.submit(&self.client, submitted)
+    }
+}

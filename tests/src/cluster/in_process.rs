@@ -1,0 +1,77 @@
+//! Runs a member's Raft node inside the test process, to propose commands that the CLI cannot send,
+//! or not fast enough.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result, ensure};
+use raftpool::config::Config;
+use raftpool_ledger::Cluster;
+use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
+use raftpool_store::stored_identity;
+
+use super::Member;
+use crate::processes::DEADLINE;
+use crate::wait;
+
+impl Member {
+    /// Stops a member of a cluster without proxies, runs its Raft node in this process for the
+    /// duration of `work`, and restarts the member.
+    pub async fn run_in_process(
+        &self,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
+        self.run_raft_node(false, work).await
+    }
+
+    /// Like [`Member::run_in_process`] for a cluster's only member, but on a new, empty ledger
+    /// whose time can start in the past.
+    pub async fn run_on_new_ledger(
+        &self,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
+        self.run_raft_node(true, work).await
+    }
+
+    async fn run_raft_node(
+        &self,
+        is_new_ledger: bool,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
+        ensure!(self.process.stop().await, "node {} ended badly", self.id);
+        let file = Config::load(&self.process.config_file(), [])?;
+        let section = file.raw.cluster.context("it runs alone")?;
+        let directory = self.data_directory();
+        let identity = stored_identity(&directory)?.context("it has no data")?;
+        if is_new_ledger {
+            std::fs::remove_dir_all(&directory)?;
+        }
+        let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
+        let node = RaftNode::start(RaftNodeConfig {
+            instance: rand::random(),
+            timing: section.timing(),
+            peers: Some(PeerSettings {
+                listen: section.listen,
+                address: section.address,
+                certificates: section.certificates,
+                seeds: section.peers,
+                authority: section.authority,
+                connect_from: section.connect_from,
+            }),
+            ..RaftNodeConfig::new(directory, identity, on_fatal)
+        })
+        .await?;
+        if is_new_ledger {
+            node.bootstrap_cluster().await?;
+        }
+        let is_current = || async { Ok(Some(node.linearize().await?)) };
+        wait::until("the stand-in has caught up", DEADLINE, is_current).await?;
+        if is_new_ledger {
+            node.finalize(raftpool_ledger::COMMAND_VERSION, "test", "a new ledger").await?;
+        }
+        let result = work(node.clone()).await;
+        node.shutdown().await;
+        drop(node);
+        result?;
+        self.process.start(&[]).await
+    }
+}

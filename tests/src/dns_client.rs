@@ -1,0 +1,72 @@
+//! Queries the pool's name servers over real sockets.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use hickory_proto::op::{Message, Query};
+use hickory_proto::rr::{Name, RecordType};
+use tokio::net::UdpSocket;
+
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+/// Number of attempts before the server is considered unresponsive.
+const ATTEMPTS: u32 = 5;
+/// Typical time that a resolver waits before it tries the next server.
+const RESOLVER_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Encodes a DNS query.
+pub fn encode_query(name: &str, kind: RecordType) -> Result<Vec<u8>> {
+    let mut message = Message::query();
+    message.add_query(Query::query(Name::from_ascii(name)?, kind));
+    Ok(message.to_vec()?)
+}
+
+/// Sends a query over UDP, with retries. Returns `None` if there is no response.
+pub async fn query(server: SocketAddr, name: &str, kind: RecordType) -> Result<Option<Message>> {
+    for _ in 0..ATTEMPTS {
+        if let Some(response) = query_once(server, name, kind, QUERY_TIMEOUT).await? {
+            return Ok(Some(response));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the answer records of a response as text.
+pub fn texts(message: &Message) -> BTreeSet<String> {
+    let answers = message.answers.iter();
+    answers.map(|record| record.data.to_string()).collect()
+}
+
+/// Resolves a name with the first server that responds, like the resolver at a mining site, but
+/// without caching.
+pub async fn resolve(servers: &[SocketAddr], name: &str) -> Result<Vec<IpAddr>> {
+    for server in servers {
+        let response = query_once(*server, name, RecordType::A, RESOLVER_TIMEOUT).await;
+        if let Ok(Some(message)) = response {
+            let texts = message.answers.iter();
+            let texts = texts.map(|record| record.data.to_string());
+            return Ok(texts.filter_map(|text| text.parse().ok()).collect());
+        }
+    }
+    None.context("no name server answers")
+}
+
+async fn query_once(
+    server: SocketAddr,
+    name: &str,
+    kind: RecordType,
+    timeout: Duration,
+) -> Result<Option<Message>> {
+    let own: SocketAddr = match server.ip().is_loopback() {
+        true => SocketAddr::from(([127, 0, 0, 1], 0)),
+        false => SocketAddr::from(([0, 0, 0, 0], 0)),
+    };
+    let socket = UdpSocket::bind(own).await?;
+    socket.send_to(&encode_query(name, kind)?, server).await?;
+    let mut buffer = [0; 2_048];
+    match tokio::time::timeout(timeout, socket.recv_from(&mut buffer)).await {
+        Ok(received) => Ok(Some(Message::from_vec(&buffer[..received?.0])?)),
+        Err(_) => Ok(None),
+    }
+}
