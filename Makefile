@@ -100,19 +100,19 @@ fix: setup dashboard ## format the code and apply automatic lint fixes
 generated: openapi reference ## regenerate all generated pages and documents
 
 openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and their types
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- the_committed_document
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_openapi committed_panel_openapi committed_response_fixtures
 	cd dashboard && npm run --silent gen
 
 reference: setup dashboard ## regenerate the configuration, command and metric references
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- the_committed_reference
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- the_committed_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- metrics_reference_lists
 
 bench: release ## print a node's capacity table (optimised build)
 	@$(cargo) bench --quiet --locked --workspace --bench capacity
 
 bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench apply
-	$(cargo) bench --locked --workspace --bench books
+	$(cargo) bench --locked --workspace --bench ledger_size
 	$(cargo) bench --locked --workspace --bench commit
 	$(cargo) bench --locked --workspace --bench connections
 	$(cargo) bench --locked --workspace --bench api
@@ -132,7 +132,7 @@ soak: setup dashboard ## run the crash tests for many more rounds: make soak ROU
 # DIALECT=1.23, after-1.23 or other-words selects the simulated daemon's and wallet's messages; the
 # default is all of them in turn.
 chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
+	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- chaos::mixed::random_faults --skip five_nodes --nocapture --test-threads=1
 
 matrix: setup dashboard ## test every leader crash point with every payout fault on three nodes: make matrix ONLY=inside-send DIALECT=other-words
 	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) $(cargo) test --locked --workspace --test system -- payout_matrix::whenever --nocapture
