@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::state::Overlay;
 
 use crate::header::Identity;
@@ -76,6 +77,14 @@ pub trait Fault: Send + Sync {
     /// data loss.
     fn loses_unsynced(&self) -> bool {
         false
+    }
+
+    /// Returns a future that lasts as long as one `fsync` of the log, or `None` for a real disk.
+    ///
+    /// If this returns a future when the store is opened, the log is written by a task instead of
+    /// threads, so that it follows a paused clock. Nothing is written before its `fsync` ends.
+    fn simulated_sync(&self) -> Option<BoxFuture<'static, ()>> {
+        None
     }
 
     /// Called after each entry is applied and before its changes are written. Modifying `state`

@@ -5,13 +5,14 @@
 
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, mpsc};
+use std::sync::{Arc, Weak, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use openraft::storage::IOFlushed;
 use parking_lot::Mutex;
 use rocksdb::WriteBatch;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
 use super::core::{COMMITTED, LogCore, PURGED, VOTE, key};
@@ -69,12 +70,23 @@ impl Pending {
 
 /// Handle to the writer and sync threads.
 pub(super) struct Writer {
-    queue: mpsc::Sender<Operation>,
+    queue: Queue,
     threads: Mutex<Vec<JoinHandle<()>>>,
+}
+
+enum Queue {
+    Threads(mpsc::Sender<Operation>),
+    /// See [`Fault::simulated_sync`](crate::Fault::simulated_sync).
+    Simulated(UnboundedSender<Operation>),
 }
 
 impl Writer {
     pub(super) fn start(core: Arc<LogCore>) -> Result<Self, StoreError> {
+        if core.fault.as_ref().is_some_and(|fault| fault.simulated_sync().is_some()) {
+            let (queue, operations) = unbounded_channel();
+            tokio::spawn(simulated_loop(Arc::downgrade(&core), operations));
+            return Ok(Self { queue: Queue::Simulated(queue), threads: Mutex::default() });
+        }
         let (queue, operations) = mpsc::channel();
         let (written, pending) = mpsc::channel();
         let sync_core = core.clone();
@@ -82,16 +94,19 @@ impl Writer {
             spawn("raft-log-sync", move || sync_loop(&sync_core, &pending))?,
             spawn("raft-log-writer", move || write_loop(&core, &operations, &written))?,
         ];
-        Ok(Self { queue, threads: Mutex::new(threads) })
+        Ok(Self { queue: Queue::Threads(queue), threads: Mutex::new(threads) })
     }
 
     pub(super) fn send(&self, operation: Operation) -> Result<(), StoreError> {
-        self.queue.send(operation).map_err(|_| StoreError::Closed)
+        match &self.queue {
+            Queue::Threads(queue) => queue.send(operation).map_err(|_| StoreError::Closed),
+            Queue::Simulated(queue) => queue.send(operation).map_err(|_| StoreError::Closed),
+        }
     }
 
     pub(super) fn stop(&self) {
         // An error means that the thread has already exited.
-        let _ = self.queue.send(Operation::Stop);
+        let _ = self.send(Operation::Stop);
         for thread in self.threads.lock().drain(..) {
             if thread.join().is_err() {
                 tracing::error!("a log thread panicked");
@@ -126,27 +141,56 @@ fn write_loop(
 ) {
     let _guard = PanicGuard(core);
     for operation in operations {
-        let (batch, pending, next) = match operation {
-            Operation::Stop => return,
-            other => batch_of(core, other),
-        };
-        let result = core.fail_stop.check().and_then(|()| write(core, batch));
-        let result = core.fail_stop.trip_on_error(result);
-        if let Some(next) = next
-            && result.is_ok()
-        {
-            core.index.lock().tail.mark_written_below(next);
+        if matches!(operation, Operation::Stop) {
+            return;
         }
-        match (pending, result) {
-            (None, _) => {}
-            (Some(pending), Err(error)) => pending.complete(Err(error.into())),
-            (Some(pending), Ok(())) => {
-                if let Err(mpsc::SendError(pending)) = written.send(pending) {
-                    pending.complete(Err(StoreError::Closed.into()));
-                }
-            }
+        if let Some(pending) = execute(core, operation)
+            && let Err(mpsc::SendError(pending)) = written.send(pending)
+        {
+            pending.complete(Err(StoreError::Closed.into()));
         }
     }
+}
+
+/// Does the work of both threads on a simulated disk. The reference is weak, so that a slow `fsync`
+/// does not keep a closed database open.
+async fn simulated_loop(weak: Weak<LogCore>, mut operations: UnboundedReceiver<Operation>) {
+    let mut group = Vec::new();
+    while operations.recv_many(&mut group, usize::MAX).await > 0 {
+        let needs_sync = group.iter().any(|it| !matches!(it, Operation::Committed { .. }));
+        let syncing = weak.upgrade().filter(|_| needs_sync).and_then(|core| {
+            core.metrics.sync_started();
+            core.fault.as_ref()?.simulated_sync()
+        });
+        if let Some(syncing) = syncing {
+            syncing.await;
+        }
+        let Some(core) = weak.upgrade() else {
+            return;
+        };
+        let is_last = group.iter().any(|it| matches!(it, Operation::Stop));
+        let covered = group.drain(..).filter_map(|it| execute(&core, it)).collect();
+        if needs_sync {
+            sync_and_acknowledge(&core, covered);
+        }
+        if is_last {
+            return;
+        }
+    }
+}
+
+/// Writes an operation, and returns its acknowledgement if that must wait for the next `fsync`.
+fn execute(core: &LogCore, operation: Operation) -> Option<Pending> {
+    let (batch, pending, next) = batch_of(core, operation);
+    let result = core.fail_stop.check().and_then(|()| write(core, batch));
+    if let Err(error) = core.fail_stop.trip_on_error(result) {
+        pending?.complete(Err(error.into()));
+        return None;
+    }
+    if let Some(next) = next {
+        core.index.lock().tail.mark_written_below(next);
+    }
+    pending
 }
 
 /// Returns an operation's write batch, its pending acknowledgement, and the index after the last
@@ -195,13 +239,17 @@ fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
     let _guard = PanicGuard(core);
     while let Ok(first) = pending.recv() {
         // Collect before the sync starts, so that all of these writes precede it.
-        let covered: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
-        let result = core.fail_stop.check().and_then(|()| sync(core));
-        // Trip before notifying the callers, so that they find the store already stopped.
-        let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
-        for waiting in covered {
-            waiting.complete(result.clone().map_err(io::Error::other));
-        }
+        let covered = std::iter::once(first).chain(pending.try_iter()).collect();
+        sync_and_acknowledge(core, covered);
+    }
+}
+
+fn sync_and_acknowledge(core: &LogCore, covered: Vec<Pending>) {
+    let result = core.fail_stop.check().and_then(|()| sync(core));
+    // Trip before notifying the callers, so that they find the store already stopped.
+    let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
+    for waiting in covered {
+        waiting.complete(result.clone().map_err(io::Error::other));
     }
 }
 
