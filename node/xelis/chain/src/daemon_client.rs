@@ -1,6 +1,6 @@
 //! A JSON-RPC client for one official daemon.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use serde_json::{Value, json};
 use tokio::time;
@@ -16,7 +16,7 @@ use crate::{
     hash::Hash,
     header::BlockHeader,
     network::Network,
-    rpc::{RpcClient, UNSPECIFIED},
+    rpc::{RpcClient, RpcTransport, UNSPECIFIED},
 };
 
 mod lookup;
@@ -62,6 +62,13 @@ impl DaemonClient {
             network,
             reward: LastReward::default(),
         })
+    }
+
+    /// Sends the requests through `transport` instead of HTTP, if there is one.
+    #[must_use]
+    pub fn with_transport(mut self, transport: Option<Arc<dyn RpcTransport>>) -> Self {
+        self.rpc.transport = transport;
+        self
     }
 
     async fn read_info(&self) -> Result<ChainInfo, ChainError> {

@@ -4,8 +4,11 @@
 //! request may have been executed. RPC errors also have HTTP status 200.
 
 use std::{
-    fmt,
-    sync::atomic::{AtomicU64, Ordering},
+    fmt, io,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -19,7 +22,7 @@ use hyper_util::rt::{TokioExecutor, TokioTimer};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use crate::{error::ChainError, network::Network};
+use crate::{BoxFuture, error::ChainError, network::Network};
 
 pub(crate) mod endpoint;
 
@@ -37,6 +40,13 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// The official software's error kind for an error whose original kind was lost.
 pub(crate) const UNSPECIFIED: &str = "UNSPECIFIED";
 
+/// Carries a client's requests instead of HTTP, for simulations.
+pub trait RpcTransport: Send + Sync {
+    /// Sends a request to the daemon or wallet at `authority` (host and port), and returns the
+    /// response. [`io::ErrorKind::ConnectionRefused`] means that the request was not sent.
+    fn post(&self, authority: String, request: Value) -> BoxFuture<'_, io::Result<Vec<u8>>>;
+}
+
 /// Credentials for HTTP Basic authentication. Deliberately does not implement `Debug`.
 pub(crate) struct Credentials {
     pub(crate) username: String,
@@ -51,6 +61,7 @@ pub(crate) struct RpcClient {
     endpoint: String,
     timeout: Duration,
     next_id: AtomicU64,
+    pub(crate) transport: Option<Arc<dyn RpcTransport>>,
 }
 
 impl RpcClient {
@@ -89,7 +100,7 @@ impl RpcClient {
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_TIMEOUT)
             .build(HttpsConnector::from((tcp, tls)));
-        Ok(Self { http, target, endpoint, timeout, next_id: AtomicU64::new(1) })
+        Ok(Self { http, target, endpoint, timeout, next_id: AtomicU64::new(1), transport: None })
     }
 
     pub(crate) fn endpoint(&self) -> &str {
@@ -188,6 +199,15 @@ impl RpcClient {
             |source| ChainError::Unreachable { endpoint: self.endpoint.clone(), method, source };
         let lost =
             |source| ChainError::ConnectionLost { endpoint: self.endpoint.clone(), method, source };
+        if let Some(transport) = &self.transport {
+            return match transport.post(self.authority(), body.clone()).await {
+                Ok(response) => Ok((StatusCode::OK, response)),
+                Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
+                    Err(unsent(error.into()))
+                }
+                Err(error) => Err(lost(error.into())),
+            };
+        }
         let mut request = Request::post(self.target.url.as_str());
         request = request.header(CONTENT_TYPE, "application/json");
         if let Some(authorization) = &self.target.authorization {

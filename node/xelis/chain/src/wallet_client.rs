@@ -3,7 +3,7 @@
 
 mod history;
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::{
     error::ChainError,
     hash::Hash,
     network::Network,
-    rpc::{Credentials, RpcClient, read_network},
+    rpc::{Credentials, RpcClient, RpcTransport, read_network},
     wallet::{BuiltTransaction, Transfer, Wallet, WalletSpend},
 };
 
@@ -63,6 +63,13 @@ impl WalletClient {
             url.trim_end_matches("/json_rpc").to_owned()
         };
         self.daemon_urls = urls.iter().map(base).collect();
+        self
+    }
+
+    /// Sends the requests through `transport` instead of HTTP, if there is one.
+    #[must_use]
+    pub fn with_transport(mut self, transport: Option<Arc<dyn RpcTransport>>) -> Self {
+        self.rpc.transport = transport;
         self
     }
 

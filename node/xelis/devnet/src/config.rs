@@ -71,6 +71,9 @@ pub struct DevnetConfig {
     /// Password for the wallet's Basic authentication.
     pub wallet_password: String,
     pub listen: ListenConfig,
+    /// Whether to open no sockets. Daemons and wallets are then reached through
+    /// [`Control::call`](crate::Control::call), and the ports of `listen` only name them.
+    pub is_in_process: bool,
     /// File that persists the state. With `None`, the state is kept in memory only.
     pub state_file: Option<PathBuf>,
     pub clock: Clock,
@@ -108,6 +111,7 @@ impl DevnetConfig {
                 wallet_port: 0,
                 control_port: 0,
             },
+            is_in_process: false,
             state_file: None,
             clock,
             seed,

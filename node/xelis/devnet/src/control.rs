@@ -2,6 +2,7 @@
 
 mod conditions;
 mod http;
+mod in_process;
 
 use std::sync::Arc;
 

@@ -1,5 +1,6 @@
 //! The running network: its servers, background tasks and shutdown.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use axum::Router;
@@ -72,8 +73,10 @@ pub(crate) struct AutoMining {
 /// A daemon or wallet with its server, which can be stopped and restarted.
 pub(crate) struct Hosted<T> {
     pub(crate) service: Arc<T>,
-    router: Router,
+    /// `None` for a network without sockets.
+    router: Option<Router>,
     address: SocketAddr,
+    is_up: AtomicBool,
     server: AsyncMutex<Option<Server>>,
     /// Holds the port while the server is stopped, so that the system assigns it to no other socket.
     reservation: Mutex<Option<TcpSocket>>,
@@ -82,7 +85,8 @@ pub(crate) struct Hosted<T> {
 /// A running simulated network. It stops when it is shut down or dropped.
 pub struct Devnet {
     network: Arc<Network>,
-    control_server: Server,
+    control_address: SocketAddr,
+    _control_server: Option<Server>,
     tasks: Vec<JoinHandle<()>>,
     state_error: Arc<Mutex<Option<StateFileError>>>,
 }
@@ -125,7 +129,11 @@ impl Devnet {
         let control = Control::new(Arc::clone(&network));
         let address =
             SocketAddr::new(network.config.listen.host, network.config.listen.control_port);
-        let control_server = listen(address, control::router(control)).await?;
+        let control_server = match network.config.is_in_process {
+            true => None,
+            false => Some(listen(address, control::router(control)).await?),
+        };
+        let control_address = control_server.as_ref().map_or(address, Server::address);
         let state_error = Arc::new(Mutex::new(None));
         let mut tasks = vec![tokio::spawn(auto_mine(Arc::clone(&network)))];
         if let Some(path) = network.config.state_file.clone() {
@@ -135,7 +143,7 @@ impl Devnet {
                 Arc::clone(&state_error),
             )));
         }
-        Ok(Self { network, control_server, tasks, state_error })
+        Ok(Self { network, control_address, _control_server: control_server, tasks, state_error })
     }
 
     #[must_use]
@@ -183,7 +191,7 @@ impl Devnet {
     /// Returns the control interface's HTTP URL, without a path.
     #[must_use]
     pub fn control_url(&self) -> String {
-        url("http", self.control_server.address())
+        url("http", self.control_address)
     }
 
     /// Stops all servers and writes the state file.
@@ -231,29 +239,40 @@ impl<T> Hosted<T> {
         service: Arc<T>,
         router: fn(Arc<T>) -> Router,
         address: SocketAddr,
+        config: &DevnetConfig,
     ) -> Result<Self, DevnetError> {
-        let router = router(Arc::clone(&service));
-        let server = listen(address, router.clone()).await?;
+        let router = (!config.is_in_process).then(|| router(Arc::clone(&service)));
+        let server = match &router {
+            Some(router) => Some(listen(address, router.clone()).await?),
+            None => None,
+        };
         Ok(Self {
             service,
             router,
-            address: server.address(),
-            server: AsyncMutex::new(Some(server)),
+            address: server.as_ref().map_or(address, Server::address),
+            is_up: AtomicBool::new(true),
+            server: AsyncMutex::new(server),
             reservation: Mutex::new(None),
         })
+    }
+
+    pub(crate) fn is_up(&self) -> bool {
+        self.is_up.load(Ordering::SeqCst)
     }
 
     /// Restarts the server on the same port.
     pub(crate) async fn start(&self) -> Result<(), DevnetError> {
         let mut server = self.server.lock().await;
-        if server.is_none() {
+        if let (None, Some(router)) = (&*server, &self.router) {
             *self.reservation.lock() = None;
-            *server = Some(listen(self.address, self.router.clone()).await?);
+            *server = Some(listen(self.address, router.clone()).await?);
         }
+        self.is_up.store(true, Ordering::SeqCst);
         Ok(())
     }
 
     pub(crate) async fn stop(&self) {
+        self.is_up.store(false, Ordering::SeqCst);
         if let Some(server) = self.server.lock().await.take() {
             server.stop().await;
             // If the port is already in use, the next start reports it.
@@ -280,7 +299,7 @@ async fn start_services(
         let service = Daemon::new(interface(Endpoint::Daemon, index), config, shared.clone());
         let address = nth_address(config, config.listen.daemon_port, index);
         service.set_running(true);
-        daemons.push(Hosted::new(service, daemon::router, address).await?);
+        daemons.push(Hosted::new(service, daemon::router, address, config).await?);
     }
     let mut wallets = Vec::new();
     for index in 0..config.wallets {
@@ -289,7 +308,7 @@ async fn start_services(
         let interface = interface(Endpoint::Wallet, index);
         let service = Wallet::new(interface, config, daemon, all.collect());
         let address = nth_address(config, config.listen.wallet_port, index);
-        wallets.push(Hosted::new(service, wallet::router, address).await?);
+        wallets.push(Hosted::new(service, wallet::router, address, config).await?);
     }
     Ok((daemons, wallets))
 }

@@ -8,7 +8,7 @@ mod process;
 pub(crate) use error::{DOMAIN, RpcError, UNSPECIFIED};
 pub(crate) use http::handle_http;
 pub(crate) use params::{Params, read_address, read_hash, read_hex};
-pub(crate) use process::{Outcome, build_response, process, read_request};
+pub(crate) use process::{Outcome, build_response, process, process_one, read_request};
 
 use std::sync::Arc;
 

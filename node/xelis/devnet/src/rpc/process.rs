@@ -79,7 +79,11 @@ pub(crate) fn read_request(request: Value) -> Result<Request, (Value, RpcError)>
     Ok(Request { id, method, params: Params(fields.remove("params").unwrap_or(Value::Null)) })
 }
 
-async fn process_one<S: Service>(service: &S, request: Value) -> Result<Option<Value>, Outcome> {
+/// Executes one request. The error is the outcome that a fault substitutes for the response.
+pub(crate) async fn process_one<S: Service>(
+    service: &S,
+    request: Value,
+) -> Result<Option<Value>, Outcome> {
     let request = match read_request(request) {
         Ok(request) => request,
         Err((id, error)) => return Ok(Some(error.into_json(&id, service.dialect()))),
