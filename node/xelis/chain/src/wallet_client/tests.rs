@@ -290,7 +290,8 @@ async fn build_that_differs_from_request_is_rejected() {
     let good = exchange("wallet", "build_transaction", FIRST_PAYOUT);
     let requested = transfers(&good);
     let other = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-    let (hash, payees, unexpected) = ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedAnswer");
+    let (hash, payees, unexpected) =
+        ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedResponse");
     for (field, value, expected) in [
         ("/hash", json!("1".repeat(64)), hash),
         ("/tx_as_hex", json!("00"), hash),

@@ -222,7 +222,7 @@ async fn recorded_transaction_submissions_are_classified() -> anyhow::Result<()>
             "TX_ALREADY_IN_BLOCKCHAIN" => "AlreadyExecuted",
             "TX_NONCE_ALREADY_USED" | "INVALID_NONCE" => "NonceConflict",
             "INVALID_REFERENCE_BLOCK_HEIGHT" => "TryLater",
-            "INVALID_TX_FEE" | "INVALID_SIGNATURE" | "INVALID_PARAMS" => "Refused",
+            "INVALID_TX_FEE" | "INVALID_SIGNATURE" | "INVALID_PARAMS" => "Rejected",
             other => panic!("unexpected kind {other}"),
         };
         let name = format!("{response:?}");
@@ -249,7 +249,7 @@ async fn unspecified_rejection_is_classified_from_chain_state() -> anyhow::Resul
         (&executor, &unknown, &none_pending, "AlreadyExecuted"),
         (&not_executed, &known, &none_pending, "AlreadyPending"),
         (&not_executed, &unknown, &another_pending, "NonceConflict"),
-        (&not_executed, &unknown, &none_pending, "Refused"),
+        (&not_executed, &unknown, &none_pending, "Rejected"),
         (&not_executed, &failure, &none_pending, "TryLater"),
         (&not_executed, &unknown, &failure, "TryLater"),
     ] {
@@ -263,7 +263,7 @@ async fn unspecified_rejection_is_classified_from_chain_state() -> anyhow::Resul
         let (endpoint, client) = responses.with_generic_errors().serve().await;
         let response = format!("{:?}", client.submit_transaction(&bytes).await?);
         assert!(response.starts_with(expected), "{expected}: {response}");
-        if expected == "Refused" {
+        if expected == "Rejected" {
             let account = after_1_23("get_mempool_cache", "nothing pending");
             let request = endpoint.requests().pop().unwrap_or_default();
             assert_eq!(request["params"], account.request["params"]);
