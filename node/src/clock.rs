@@ -5,7 +5,10 @@
 //! another time.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
-use std::time::Instant;
+use std::time::Duration;
+
+use raftpool_ledger::cluster::BoxFuture;
+use tokio::time::Instant;
 
 /// Maximum difference between two clocks that are considered to agree.
 pub(crate) const TOLERANCE_MS: u64 = 60_000;
@@ -13,11 +16,11 @@ pub(crate) const TOLERANCE_MS: u64 = 60_000;
 const START_TOLERANCE_MS: u64 = 600_000;
 /// A chain whose newest block is older than this is no evidence against a later time.
 const TOP_AGE_MAX_MS: u64 = 300_000;
-/// The newest stable block is about two minutes old.
+/// The newest stable block is a few minutes old.
 const STABLE_AGE_MAX_MS: u64 = 900_000;
 
 /// The trusted time of a process.
-pub(crate) struct ClockGuard {
+pub struct ClockGuard {
     start: Instant,
     /// The trusted time at `start`.
     base_ms: AtomicI64,
@@ -28,7 +31,7 @@ pub(crate) struct ClockGuard {
 
 impl ClockGuard {
     /// `ledger_time_ms` is 0 for an empty ledger.
-    pub(crate) fn new(ledger_time_ms: u64, wall_ms: u64) -> Self {
+    pub fn new(ledger_time_ms: u64, wall_ms: u64) -> Self {
         let is_near = ledger_time_ms == 0 || wall_ms.abs_diff(ledger_time_ms) <= START_TOLERANCE_MS;
         let base_ms = if is_near { wall_ms } else { ledger_time_ms };
         Self {
@@ -38,7 +41,8 @@ impl ClockGuard {
         }
     }
 
-    pub(crate) fn now_ms(&self, wall_ms: u64) -> u64 {
+    /// Returns `wall_ms`, unless it has jumped away from the trusted time.
+    pub fn now_ms(&self, wall_ms: u64) -> u64 {
         let trusted_ms = self.base_ms.load(Relaxed).saturating_add(self.elapsed_ms());
         let trusted_ms = u64::try_from(trusted_ms).unwrap_or(0);
         match agree(wall_ms, trusted_ms) {
@@ -59,7 +63,7 @@ impl ClockGuard {
     }
 
     /// Sets the trusted time and marks it as confirmed.
-    pub(crate) fn set(&self, time_ms: u64) {
+    pub fn set(&self, time_ms: u64) {
         let base_ms = time_ms.cast_signed().saturating_sub(self.elapsed_ms());
         self.base_ms.store(base_ms, Relaxed);
         self.is_confirmed.store(true, Relaxed);
@@ -77,9 +81,15 @@ pub(crate) fn agree(one_ms: u64, other_ms: u64) -> bool {
 /// The timestamps of the chain's newest block and its newest stable block. A daemon that shares a
 /// wrong clock accepts a block with that time, but the network never builds on it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ChainTime {
-    pub(crate) top_ms: u64,
-    pub(crate) stable_ms: u64,
+pub struct ChainTime {
+    pub top_ms: u64,
+    pub stable_ms: u64,
+}
+
+/// Reads block timestamps from this node's own daemons.
+pub trait ChainClock: Send + Sync {
+    /// Returns the time according to the first daemon that responds within `timeout`.
+    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>>;
 }
 
 /// Returns the time on which more than half of the voters, and at least two, agree.

@@ -6,7 +6,7 @@
 mod confirmation;
 mod monero;
 mod peers;
-mod xelis;
+pub(crate) mod xelis;
 
 use std::fmt::Debug;
 use std::sync::{Arc, LazyLock, OnceLock};
@@ -17,13 +17,14 @@ use raftpool_api::{Condition, TemplateInfo};
 use raftpool_coin::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::coin::{Coin, CoinParams};
+use raftpool_ledger::coin::{Coin, CoinId, CoinParams};
 use raftpool_ledger::command::Provider;
 use raftpool_payout::{PayoutService, StepHook};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumServer};
 
+use crate::clock::ChainClock;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
 use monero::Monero;
@@ -31,34 +32,61 @@ use xelis::Xelis;
 
 pub(crate) use confirmation::confirm_identity;
 pub use peers::{CoinPeers, PeerRpc};
-// Only the default coin serves as a time source and accepts miners on the API's listener.
-pub(crate) use xelis::{ChainClock, GetworkAcceptor, getwork_router};
+// Only XELIS, as the default coin, accepts miners on the API's listener.
+pub(crate) use xelis::{GetworkAcceptor, getwork_router};
 
-static BUILT_IN: LazyLock<Vec<Box<dyn CoinKind>>> = LazyLock::new(built_in_coins);
+/// The built-in coins as each kind of pool numbers them: one list per default coin, which comes
+/// first in its list. The first list is for pools that do not choose a default coin.
+static BUILT_IN: LazyLock<Vec<Vec<Box<dyn CoinKind>>>> = LazyLock::new(|| {
+    let kinds = built_in_coins(|coin| coin);
+    kinds.iter().map(|kind| with_default(kind.coin().params.id)).collect()
+});
 static SIMULATED: OnceLock<Xelis> = OnceLock::new();
 
-/// The default coin comes first.
-fn built_in_coins() -> Vec<Box<dyn CoinKind>> {
-    vec![Box::new(Xelis::new(Coin::default(), "")), Box::new(Monero::default())]
+fn built_in_coins(renumber: impl Fn(Coin) -> Coin) -> Vec<Box<dyn CoinKind>> {
+    vec![
+        Box::new(Xelis::new(renumber(Coin::default()), "")),
+        Box::new(Monero::new(renumber(raftpool_monero_chain::coin()))),
+    ]
 }
 
-/// Returns all supported coins, starting with the default coin.
+/// Returns the built-in coins, with the numbers of `default` and XELIS exchanged.
+fn with_default(default: CoinId) -> Vec<Box<dyn CoinKind>> {
+    let mut kinds = built_in_coins(|mut coin| {
+        coin.params.id = match coin.params.id {
+            CoinId::DEFAULT => default,
+            id if id == default => CoinId::DEFAULT,
+            id => id,
+        };
+        coin
+    });
+    kinds.sort_by_key(|kind| kind.coin().params.id);
+    kinds
+}
+
+/// Returns the supported coins of a pool whose default coin has this name, starting with that coin.
+/// Returns `None` if no built-in coin has the name.
+pub fn of_pool(default: &str) -> Option<Vec<&'static dyn CoinKind>> {
+    let kinds = BUILT_IN.iter().find(|kinds| kinds[0].coin().name == default)?;
+    Some(kinds.iter().map(|kind| &**kind).chain(simulated()).collect())
+}
+
+/// Returns all supported coins. Their numbers are valid only if XELIS is the default coin; see
+/// [`of_pool`].
 pub fn all() -> impl Iterator<Item = &'static dyn CoinKind> {
-    let simulated = SIMULATED.get().map(|kind| kind as &'static dyn CoinKind);
-    built_in().chain(simulated)
+    built_in().chain(simulated())
 }
 
-/// Returns the coins of the released binary.
+/// Like [`all`], but returns only the coins of the released binary.
 pub(crate) fn built_in() -> impl Iterator<Item = &'static dyn CoinKind> {
-    BUILT_IN.iter().map(|kind| &**kind)
+    BUILT_IN[0].iter().map(|kind| &**kind)
 }
 
-/// Returns the coin that top-level configuration sections and paths without a coin refer to.
-pub fn default_coin() -> &'static dyn CoinKind {
-    &*BUILT_IN[0]
+fn simulated() -> Option<&'static dyn CoinKind> {
+    SIMULATED.get().map(|kind| kind as &'static dyn CoinKind)
 }
 
-/// Returns the coin with exactly this name.
+/// Returns the coin with exactly this name, numbered as in [`all`].
 pub fn find(name: &str) -> Option<&'static dyn CoinKind> {
     all().find(|kind| kind.coin().name == name)
 }
@@ -80,6 +108,9 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// `settings.payout_payees_max`. Defaults for `[wallet]` and `[price]` apply only if the
     /// section is present.
     fn defaults(&self) -> &'static str;
+
+    /// Returns the URL of a daemon that runs on the same host with its default port.
+    fn local_daemon_url(&self) -> &'static str;
 
     /// Returns the JSON schema of `[coins.NAME.options]`, if the coin has its own keys. See
     /// [`CoinConfig::options`].
@@ -130,6 +161,9 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
     fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
 
+    /// Returns a time source that reads the configured daemons. Used only for the default coin.
+    fn clock(&self, config: &CoinConfig) -> anyhow::Result<Box<dyn ChainClock>>;
+
     /// Starts following the chain, without waiting for a daemon. A node without the coin's section
     /// has no daemon URLs and no wallet, and relies on its peers.
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
@@ -149,12 +183,10 @@ pub trait Chain: Send + Sync + 'static {
     /// Returns the latest cached block template.
     fn template(&self) -> Option<TemplateInfo>;
 
-    /// Returns additional readiness conditions from cached state, such as a running hasher. While
-    /// any condition other than a hint is unmet, the node reports that it does not serve this
+    /// Returns the conditions for serving miners from cached state, including whether the jobs are
+    /// current. While any condition other than a hint is unmet, the node releases and rejects this
     /// coin's miners.
-    fn conditions(&self) -> Vec<Condition> {
-        Vec::new()
-    }
+    fn conditions(&self) -> Vec<Condition>;
 
     /// Returns why the mining server has withdrawn its jobs, such as an unsupported fork, or `None`
     /// while it is starting or serving jobs. A fault raises the `JobsStopped` alert.
@@ -217,6 +249,8 @@ pub struct MiningDeps {
     pub config: StratumConfig,
     /// The identity of this process.
     pub identity: NodeIdentity,
+    /// Whether the node can serve the coin.
+    pub availability: Availability,
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
     pub registry: Registry,
@@ -229,8 +263,6 @@ pub struct PayoutStartDeps {
     pub registry: Registry,
     /// Called at each step of a payout, in tests.
     pub step_hook: Option<StepHook>,
-    /// Whether a test forbids the use of other nodes' wallets.
-    pub hides_peer_wallets: bool,
     /// The providers whose miners are paid on chain, because this node must not sell through them.
     pub disabled_gateways: Vec<Provider>,
 }

@@ -23,6 +23,8 @@
 //! | `dns` | The name server |
 //! | `doctor` | Checks a host and a node from outside; each coin checks its own daemons and wallet |
 //! | `https` | Reloads the API certificate |
+//! | `invitation`, `service` | The invitation and messages of `cluster join`; the paths and control of the systemd service |
+//! | `log_queue`, `open_files` | Keep an unread log and a low file limit from stopping the node |
 //! | `files`, `owner` | Write files atomically, and decide which user may write to a data directory |
 //!
 //! The package in `node/bin` adds the revision, the dashboard and the manual.
@@ -66,12 +68,17 @@ mod files;
 mod formatting;
 pub mod hasher;
 mod https;
+mod invitation;
+mod log_queue;
 pub mod node;
+mod open_files;
 mod owner;
 mod pool_coin;
 pub mod process;
 mod progress;
 mod recovery;
+mod service;
 mod shutdown;
+pub mod simulation;
 pub mod system;
 mod verifier;

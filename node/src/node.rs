@@ -10,12 +10,12 @@ mod archive;
 mod background;
 mod backups;
 mod bans;
-mod bootstrap;
+pub(crate) mod bootstrap;
 mod clock_monitor;
 mod cluster_admin;
 mod coin;
 mod disk_watch;
-mod drain;
+pub(crate) mod drain;
 mod endpoints;
 mod epoch;
 mod gateways;
@@ -31,7 +31,7 @@ mod payouts;
 mod price;
 mod report;
 mod sampler;
-mod serving;
+pub(crate) mod serving;
 mod test_hooks;
 
 use std::sync::Arc;
@@ -71,10 +71,10 @@ use serving::Serving;
 
 pub(crate) use accounts::keys::KEY_FAULT;
 pub use bootstrap::BootstrapError;
+pub(crate) use drain::rejoin_blocker;
 pub(crate) use last_stop::{LastStop, path_in as file_of_last_stop};
 pub(crate) use price::Poller as PricePoller;
-pub(crate) use report::EXPIRED_FAULT;
-pub use test_hooks::{TestHooks, WrapCluster};
+pub use test_hooks::TestHooks;
 
 /// Capacity of the fatal error channel. Only the first error matters.
 const FATAL_ERRORS_MAX: usize = 8;
@@ -129,7 +129,7 @@ impl Node {
         let live = LiveInfo::start(&raft, &coins, &state);
         let public = &config.raw.public;
         let reporter = Reporter::start(raft.clone(), coins.clone(), state.clone(), public);
-        let control = ClusterAdmin::start(raft.clone(), reporter.clone(), coins.clone());
+        let control = ClusterAdmin::start(&config, raft.clone(), reporter.clone(), coins.clone());
         let times = drain_times(&config);
         let drainer = Drainer::new(raft.clone(), control.clone(), state.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
@@ -143,6 +143,7 @@ impl Node {
             clock: Arc::new(SystemClock),
             drain: drain.clone(),
             coins: admin_deps(&control),
+            default_coin: coins[0].kind.coin().clone(),
         };
         let admin = AdminServer::start(&config.admin_socket(), deps).await;
         let admin = admin.context("cannot open the admin socket")?;
@@ -155,6 +156,7 @@ impl Node {
             cluster: archived,
             clock: Arc::new(SystemClock),
             coins: api_deps(&control, live),
+            default_coin: coins[0].kind.coin().clone(),
             site: crate::embedded::get().dashboard.clone(),
             miners: getwork_router(coins[0].clone()).merge(https.router()),
             tls: https.tls,
@@ -318,6 +320,9 @@ fn api_deps(admin: &Arc<ClusterAdmin>, live: Vec<Arc<LiveInfo>>) -> Vec<CoinDeps
 /// Forwards getwork connections on the API listener to the coin's mining server, once it is
 /// running.
 fn getwork_router(coin: Arc<NodeCoin>) -> axum::Router {
+    if !coin.kind.coin().params.is_implicit() {
+        return axum::Router::new();
+    }
     crate::coins::getwork_router(move || {
         let serving = &coin.serving;
         serving.inspect_mining(|mining| GetworkAcceptor::from_server(&mining.stratum))?
@@ -363,8 +368,11 @@ async fn start_health(
         live: live.clone(),
         registry: coin.registry.clone(),
     };
-    let deps =
-        HealthDeps { cluster: raft.clone(), coins: coins.iter().zip(live).map(for_coin).collect() };
+    let deps = HealthDeps {
+        cluster: raft.clone(),
+        coins: coins.iter().zip(live).map(for_coin).collect(),
+        default_coin: coins[0].kind.coin().clone(),
+    };
     let started = HealthServer::start(address, deps).await;
     Ok(Some(started.context("cannot start the health check listener")?))
 }
@@ -404,6 +412,9 @@ async fn start_raft(
         // A full channel already holds a reason.
         let _ = fatal.try_send(reason.to_owned());
     });
+    if let Some(lost) = crate::backup::find_lost_ledger(config).await? {
+        return Err(BootstrapError::LostLedger(lost).into());
+    }
     let mut raft = raft_config(config, on_fatal)?;
     raft.fault = hooks.fault.clone();
     RaftNode::start(raft)
@@ -412,7 +423,7 @@ async fn start_raft(
 }
 
 /// Builds the node's log and consensus configuration.
-pub(crate) fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
+pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
     let directory = &config.raw.node.data_directory;
     let identity = bootstrap::data_identity(config)?;
     let storage = &config.raw.storage;

@@ -46,7 +46,8 @@ pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result
     Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
-pub(crate) fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
+/// Returns the first commands of a recovered cluster, which pause payouts until a reconciliation.
+pub fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
     let pause = PausePayouts {
         paused: true,
         reason: format!("{reason}; the ledger must be reconciled with the chain"),

@@ -4,17 +4,15 @@
 use std::io::IsTerminal;
 use std::os::unix::fs::MetadataExt;
 use std::sync::OnceLock;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use raftpool_ledger::Clock;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::time::Instant;
 use tracing_subscriber::EnvFilter;
 
 use crate::clock::{ClockGuard, agree};
 use crate::config::{LogFormat, LogSection};
-
-/// File descriptors needed besides miner connections: for the store, peers and the API.
-pub const OTHER_FILES: u64 = 2_048;
 
 static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
 static GUARD: OnceLock<ClockGuard> = OnceLock::new();
@@ -64,10 +62,14 @@ impl Moment {
         Self { at: Instant::now(), read_ms: now_ms() }
     }
 
+    /// Milliseconds that have passed since, regardless of changes to the clock.
+    pub(crate) fn age_ms(self) -> u64 {
+        u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
     /// Milliseconds since the Unix epoch.
     pub(crate) fn ms(self) -> u64 {
-        let age_ms = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let derived_ms = now_ms().saturating_sub(age_ms);
+        let derived_ms = now_ms().saturating_sub(self.age_ms());
         match agree(derived_ms, self.read_ms) {
             true => self.read_ms,
             false => derived_ms,
@@ -122,7 +124,7 @@ pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
     let stderr = std::io::stderr;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(stderr)
+        .with_writer(|| crate::log_queue::Stderr)
         // If standard error is closed, reporting the failure there would panic. The pool must keep
         // running without a log reader.
         .log_internal_errors(false);

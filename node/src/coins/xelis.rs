@@ -1,6 +1,6 @@
 //! XELIS networks, addresses and configuration. The runtime is in `chain.rs`.
 
-mod chain;
+pub(crate) mod chain;
 mod clock;
 mod daemons;
 mod doctor;
@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use raftpool_chain::{
-    Address, BLOCK_TIME_MS, ChainError, Daemon, DaemonClient, Network, STABLE_HEIGHTS, WalletClient,
+    Address, BLOCK_TIME_MS, ChainError, Daemon, DaemonClient, Network, RpcTransport,
+    STABLE_HEIGHTS, WalletClient,
 };
 use raftpool_coin::Addresses;
 use raftpool_ledger::cluster::BoxFuture;
@@ -19,11 +20,13 @@ use raftpool_ledger::coin::Coin;
 use raftpool_xelis_mining::XelisAddresses;
 
 use super::{Chain, ChainConstants, ChainDeps, CoinKind, Recipient};
+use crate::clock::ChainClock;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
+use crate::system::SystemClock;
 use chain::XelisChain;
+use clock::XelisClock;
 
-pub(crate) use clock::ChainClock;
 pub(crate) use raftpool_xelis_mining::{GetworkAcceptor, getwork_router};
 
 /// A coin on a XELIS network.
@@ -46,6 +49,10 @@ impl CoinKind for Xelis {
 
     fn defaults(&self) -> &'static str {
         self.defaults
+    }
+
+    fn local_daemon_url(&self) -> &'static str {
+        "http://127.0.0.1:8080"
     }
 
     fn network(&self, name: &str) -> Result<String, String> {
@@ -109,7 +116,7 @@ impl CoinKind for Xelis {
         config: &'a CoinConfig,
     ) -> BoxFuture<'a, anyhow::Result<String>> {
         Box::pin(async move {
-            let wallet = chain::wallet_client(config, network_of(config)?)?;
+            let wallet = chain::wallet_client(config, network_of(config)?, None)?;
             Ok(wallet.context("no wallet is configured")?.address().await?)
         })
     }
@@ -118,8 +125,12 @@ impl CoinKind for Xelis {
         Box::pin(doctor::diagnose(config))
     }
 
+    fn clock(&self, config: &CoinConfig) -> anyhow::Result<Box<dyn ChainClock>> {
+        Ok(Box::new(XelisClock(daemon_clients(config)?)))
+    }
+
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {
-        Ok(Arc::new(XelisChain::connect(deps)?))
+        Ok(Arc::new(XelisChain::connect(deps, Arc::new(SystemClock), None)?))
     }
 }
 
@@ -146,13 +157,20 @@ fn network_of(config: &CoinConfig) -> anyhow::Result<Network> {
 }
 
 fn daemon_clients(config: &CoinConfig) -> anyhow::Result<Vec<Arc<dyn Daemon>>> {
+    daemon_clients_through(config, None)
+}
+
+fn daemon_clients_through(
+    config: &CoinConfig,
+    transport: Option<&Arc<dyn RpcTransport>>,
+) -> anyhow::Result<Vec<Arc<dyn Daemon>>> {
     let (section, network) = (&config.sections.daemon, network_of(config)?);
     let timeout = Duration::from_millis(section.timeout_ms);
     let mut daemons: Vec<Arc<dyn Daemon>> = Vec::new();
     for url in &section.urls {
         let client =
             DaemonClient::new(url, network, timeout).with_context(|| config.key("daemon.urls"))?;
-        daemons.push(Arc::new(client));
+        daemons.push(Arc::new(client.with_transport(transport.cloned())));
     }
     Ok(daemons)
 }

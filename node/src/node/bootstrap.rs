@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use futures_util::StreamExt;
 use raftpool_ledger::cluster::{ProposeError, read};
-use raftpool_ledger::command::{ChangeSettings, Settings, command::Body};
+use raftpool_ledger::command::{AddCoin, ChangeSettings, Settings, command::Body};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome, compose};
 use raftpool_raft::{RaftNode, certified_name};
@@ -15,6 +15,7 @@ use raftpool_stratum::NodeIdentity;
 use tokio::time::sleep;
 
 use super::epoch;
+use crate::backup::LostLedger;
 use crate::config::{CoinConfig, Config, NodeSection};
 
 /// How long a starting node waits for a leader before it serves without one.
@@ -23,7 +24,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The configuration conflicts with the ledger or with a daemon.
 #[derive(Debug, thiserror::Error)]
 pub enum BootstrapError {
-    /// The ledger belongs to another network or address.
+    /// The ledger belongs to another coin, network or address.
     #[error("{key} is {configured}, but the ledger has {stored}; {advice}")]
     IdentityMismatch {
         /// The configuration key.
@@ -47,6 +48,9 @@ pub enum BootstrapError {
         /// The ledger's network.
         network: String,
     },
+    /// The data directory is empty, but the node has backups.
+    #[error("{0}; {advice}", advice = LostLedger::ADVICE)]
+    LostLedger(LostLedger),
     /// A daemon serves another network.
     #[error("{key}")]
     WrongNetwork {
@@ -86,7 +90,7 @@ pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
 
 /// Waits until this node is a member of a cluster that has settings, then checks them against the
 /// configuration. If it leads a cluster without settings, it proposes the configured ones.
-pub(super) async fn wait_for_settings(
+pub async fn wait_for_settings(
     raft: &RaftNode,
     config: &Config,
     now_ms: fn() -> u64,
@@ -150,10 +154,20 @@ pub(super) fn check_identity(
     config: &CoinConfig,
     cluster: &dyn Cluster,
 ) -> anyhow::Result<Option<BootstrapError>> {
-    let (stored, former) = read(cluster, |state| {
+    let (coin, stored, former) = read(cluster, |state| {
         let view = LedgerView::new(state);
-        Ok((view.settings()?.unwrap_or_default(), view.former_addresses()?))
+        Ok((view.coin()?, view.settings()?.unwrap_or_default(), view.former_addresses()?))
     })?;
+    let name = &config.kind.coin().name;
+    if let Some(coin) = coin.filter(|coin| coin.name != *name) {
+        return Ok(Some(BootstrapError::IdentityMismatch {
+            key: "pool.coin".into(),
+            configured: name.clone(),
+            stored: coin.name,
+            advice: "a pool's default coin cannot change: correct the configuration, or use a \
+                     different data_directory for a different pool",
+        }));
+    }
     let Some((key, configured, stored_value)) = config.identity_mismatch(&stored) else {
         return Ok(None);
     };
@@ -181,11 +195,13 @@ pub(super) fn check_identity(
 
 /// Warns if the file has settings that were not applied.
 pub(super) fn compare_settings(config: &CoinConfig, stored: &Settings) -> anyhow::Result<()> {
-    if config.ledger_settings()? != *stored {
+    let keys = config.unapplied_settings(stored)?;
+    if !keys.is_empty() {
         tracing::warn!(
             coin = config.kind.coin().name,
-            "[settings] differs from the cluster's settings, which remain in effect; run \
-             `raftpool pool apply` to review and apply the changes"
+            keys = keys.join(", "),
+            "[settings] differs from the cluster's settings, which remain in effect; change \
+             them with `raftpool pool set`, or remove these keys from the file"
         );
     }
     Ok(())
@@ -201,7 +217,7 @@ async fn finalize_latest_version(raft: &RaftNode) {
     }
 }
 
-/// Proposes the configured settings as the pool's initial settings.
+/// Proposes the configured default coin and settings as those of the new pool.
 async fn propose_initial_settings(
     cluster: &dyn Cluster,
     config: &Config,
@@ -209,12 +225,20 @@ async fn propose_initial_settings(
 ) -> anyhow::Result<()> {
     let settings = config.raw.ledger_settings()?;
     let node_id = config.raw.node.id;
-    let change = ChangeSettings {
-        replaces: None,
-        settings: Some(settings),
-        reason: "cluster bootstrap".into(),
+    let (coin, reason) = (config.raw.default_kind().coin(), "cluster bootstrap".into());
+    let body = match coin.params.is_implicit() {
+        true => Body::ChangeSettings(ChangeSettings {
+            replaces: None,
+            settings: Some(settings),
+            reason,
+        }),
+        false => Body::AddCoin(AddCoin {
+            coin: Some(coin.to_definition()),
+            settings: Some(Box::new(settings)),
+            reason,
+        }),
     };
-    let command = compose(format!("node {node_id}"), now_ms, Body::ChangeSettings(change));
+    let command = compose(format!("node {node_id}"), now_ms, body);
     let proposed = cluster.propose(command).await;
     let outcome = match proposed {
         Ok(committed) => committed.outcome,
@@ -228,7 +252,11 @@ async fn propose_initial_settings(
         }
     };
     match outcome {
-        Outcome::Done => Ok(()),
+        Outcome::Done => {
+            let data_directory = config.raw.node.data_directory.display();
+            tracing::warn!(%data_directory, "created a new pool with an empty ledger");
+            Ok(())
+        }
         Outcome::Rejected(rejection) => Err(rejection).context("[settings]"),
         other => bail!("cannot store the initial settings: unexpected outcome {other:?}"),
     }
@@ -236,7 +264,7 @@ async fn propose_initial_settings(
 
 /// Returns the node's identity with a new epoch. It exceeds every epoch in the ledger and the data
 /// directory, even if the clock was set back.
-pub(super) fn identity(
+pub fn identity(
     cluster: &dyn Cluster,
     node: &NodeSection,
     now_ms: u64,

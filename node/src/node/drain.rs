@@ -32,6 +32,7 @@ use raftpool_stratum::DrainHandle;
 use tokio::task::JoinHandle;
 
 use super::cluster_admin::ClusterAdmin;
+use super::report::EXPIRED_FAULT;
 use crate::system::now_ms;
 
 /// Interval for checking leadership during a drain.
@@ -161,39 +162,8 @@ impl Drainer {
         self.state.set(Some(Phase::Waiting));
         tokio::time::sleep(wait).await;
         self.state.set(Some(Phase::Leaving));
-        let exits = self.exits();
-        exits.iter().for_each(DrainHandle::close);
-        if !self.raft.hand_over().await {
-            tracing::warn!("draining, but no other voter is ready to take over leadership");
-        }
-        let disconnecting: Vec<_> = exits.iter().map(|exit| exit.disconnect_all(over)).collect();
-        tokio::select! {
-            _ = join_all(disconnecting) => {}
-            () = self.avoid_leadership() => {}
-        }
+        leave(&self.raft, &self.exits(), over).await;
         self.state.set(Some(Phase::Drained));
-    }
-
-    /// Transfers leadership whenever this node gains it. Never returns.
-    async fn avoid_leadership(&self) {
-        let mut ticks = tokio::time::interval(LEADER_POLL_INTERVAL);
-        let mut leaderless = 0;
-        loop {
-            ticks.tick().await;
-            if self.raft.leadership().is_leader() {
-                if !self.raft.hand_over().await {
-                    tracing::warn!(
-                        "draining, but still the leader because no other voter can take over"
-                    );
-                }
-                continue;
-            }
-            let confirmed =
-                tokio::time::timeout(LEADER_CONFIRM_TIMEOUT, self.raft.linearize()).await;
-            let has_leader = matches!(confirmed, Ok(Ok(_)));
-            leaderless = if has_leader { 0 } else { leaderless + 1 };
-            self.raft.stand_for_election(leaderless >= LEADERLESS_MAX);
-        }
     }
 
     /// Returns the reason why the node cannot be drained now, if any.
@@ -246,7 +216,7 @@ impl DrainControl for Drainer {
             let drainer = self.clone();
             let task = tokio::spawn(async move {
                 drainer.run_drain(drainer.times.wait, over).await;
-                drainer.avoid_leadership().await;
+                avoid_leadership(&drainer.raft).await;
             });
             *self.task.lock() = Some(task);
             Ok(self.current_status())
@@ -266,6 +236,40 @@ impl DrainControl for Drainer {
 
     fn status(&self) -> DrainStatus {
         self.current_status()
+    }
+}
+
+/// Stops accepting miners, transfers leadership, and disconnects the miners within `over`.
+pub async fn leave(raft: &RaftNode, exits: &[DrainHandle], over: Duration) {
+    exits.iter().for_each(DrainHandle::close);
+    if !raft.hand_over().await {
+        tracing::warn!("draining, but no other voter is ready to take over leadership");
+    }
+    let disconnecting: Vec<_> = exits.iter().map(|exit| exit.disconnect_all(over)).collect();
+    tokio::select! {
+        _ = join_all(disconnecting) => {}
+        () = avoid_leadership(raft) => {}
+    }
+}
+
+/// Transfers leadership whenever this node gains it. Never returns.
+pub async fn avoid_leadership(raft: &RaftNode) {
+    let mut ticks = tokio::time::interval(LEADER_POLL_INTERVAL);
+    let mut leaderless = 0;
+    loop {
+        ticks.tick().await;
+        if raft.leadership().is_leader() {
+            if !raft.hand_over().await {
+                tracing::warn!(
+                    "draining, but still the leader because no other voter can take over"
+                );
+            }
+            continue;
+        }
+        let confirmed = tokio::time::timeout(LEADER_CONFIRM_TIMEOUT, raft.linearize()).await;
+        let has_leader = matches!(confirmed, Ok(Ok(_)));
+        leaderless = if has_leader { 0 } else { leaderless + 1 };
+        raft.stand_for_election(leaderless >= LEADERLESS_MAX);
     }
 }
 
@@ -299,6 +303,7 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
             "this is the only node, so its miners have no other node to connect to".to_owned(),
         );
     }
+    let expired = rejoin_blocker(status);
     let busy = others().find_map(|node| {
         let phase = node.drain_phase.as_ref()?;
         Some(match phase {
@@ -310,9 +315,19 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
     });
     let absent = others().find(|node| !node.reachable);
     let absent = absent.map(|node| format!("node {} is unreachable", node.id));
-    let idle = others().find(|node| node.reachable && !node.serving);
+    // A node that serves nobody has no miners to lose, as when every daemon is down.
+    let is_serving = status.nodes.iter().any(|node| node.id == status.node_id && node.serving);
+    let idle = others().find(|node| is_serving && node.reachable && !node.serving);
     let idle = idle.map(|node| format!("node {} is not serving miners yet", node.id));
-    busy.or(absent).or(idle)
+    expired.or(busy).or(absent).or(idle)
+}
+
+/// Returns the reason why a stopped node could not rejoin, if any. Existing connections survive a
+/// certificate's expiry, but new ones cannot be established.
+pub(crate) fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
+    let mut findings = status.findings.iter();
+    let expired = findings.find(|finding| finding.fault.as_deref() == Some(EXPIRED_FAULT))?;
+    Some(format!("the node could not rejoin; {}", expired.line()))
 }
 
 #[cfg(test)]
@@ -395,5 +410,11 @@ mod tests {
         let text = blocker(&[(2, false, None), (3, true, None)]);
         assert!(text.contains("node 2 is unreachable"), "{text}");
         assert!(blocker(&[]).contains("only node"));
+
+        let mut cluster = status(&[(1, true, Some("asking")), (2, true, None)]);
+        cluster.nodes[1].serving = false;
+        assert!(drain_blocker(&cluster).unwrap().contains("node 2 is not serving"));
+        cluster.nodes[0].serving = false;
+        assert_eq!(drain_blocker(&cluster), None, "an outage on every node");
     }
 }

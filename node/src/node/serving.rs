@@ -7,7 +7,12 @@ use anyhow::Context;
 use parking_lot::Mutex;
 use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
-use raftpool_stratum::{ServerCertificate, StratumConfig, StratumServer, Verification};
+use raftpool_raft::RaftNode;
+use raftpool_stratum::{
+    Availability, ServerCertificate, StratumConfig, StratumServer, Verification,
+};
+use tokio::task::JoinSet;
+use tracing::Instrument;
 
 use crate::coins::Chain;
 use crate::config::{CoinConfig, VerificationMode};
@@ -23,6 +28,28 @@ pub(super) struct Mining {
     pub(super) stratum: StratumServer,
     /// The endpoints advertised to miners.
     pub(super) endpoints: Vec<MinerEndpoint>,
+    pub(super) availability: Availability,
+    /// Keeps `availability` up to date until it is dropped.
+    pub(super) _monitor: JoinSet<()>,
+}
+
+/// Starts the task that decides whether this node can serve a coin.
+pub fn start_monitor(
+    coin: &'static str,
+    availability: Availability,
+    raft: Arc<RaftNode>,
+    chain: Arc<dyn Chain>,
+) -> JoinSet<()> {
+    let monitor = async move {
+        let check_jobs = || {
+            let unmet = chain.conditions().into_iter().find(|it| !it.met && !it.is_hint);
+            unmet.map_or(Ok(()), |condition| Err(condition.detail))
+        };
+        availability.monitor(|| raft.check_commit(), check_jobs).await;
+    };
+    let mut tasks = JoinSet::new();
+    tasks.spawn(monitor.instrument(tracing::info_span!("availability", coin)));
+    tasks
 }
 
 impl Serving {
@@ -75,7 +102,8 @@ impl ServingSlot {
     }
 }
 
-pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
+/// Builds the mining server's configuration from a coin's `[stratum]` section.
+pub fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
     let section = &config.sections.stratum;
     let tls = section.tls.as_ref();
     let certificate = tls.map(|tls| ServerCertificate::open(&tls.certificate, &tls.key));

@@ -85,6 +85,10 @@ pub struct StratumConfig {
     /// Number of threads that hash shares.
     pub verifier_threads: usize,
     pub verification: Verification,
+    /// Whether the server uses neither sockets nor threads, so that it follows a paused clock.
+    /// Miners then arrive through [`StratumServer::accept`](crate::StratumServer::accept), and
+    /// their shares are hashed on the connection's task.
+    pub is_simulated: bool,
     /// Maximum time from connecting to being subscribed and authorized.
     pub hello_timeout_ms: u64,
     /// Time without a line from the miner after which its connection is closed.
@@ -159,6 +163,7 @@ impl StratumConfig {
             share_interval_max_ms: 300_000,
             verifier_threads: 1,
             verification: Verification::Full,
+            is_simulated: false,
             hello_timeout_ms: 20_000,
             idle_timeout_ms: 600_000,
             write_timeout_ms: 10_000,

@@ -24,7 +24,7 @@ use crate::shared::Shared;
 pub struct Context<C: Coin> {
     pub(crate) shared: Arc<Shared>,
     pub(crate) coin: Arc<C>,
-    /// `None` if shares are not hashed.
+    /// `None` if shares are not hashed on threads.
     pub(crate) verifier: Option<Verifier<Task<C>>>,
     pub(crate) validator: Arc<Validator<C>>,
 }

@@ -11,6 +11,7 @@
 //! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
 //! | `difficulty` | The difficulty of each worker's shares |
 //! | `share` | A share, from the cheap checks to its response |
+//! | `availability` | Whether the node can serve the coin; if not, the server releases and rejects miners |
 //! | `abuse` | Protection against hostile miners |
 //! | `coin`, `context` | The traits that a coin implements, and the API that its protocols call |
 //! | `shared`, `client` | Server-wide state and per-connection state |
@@ -77,6 +78,7 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod abuse;
+mod availability;
 mod client;
 mod coin;
 mod config;
@@ -98,6 +100,7 @@ pub use abuse::connection_limits::{ConnectionPermit, TOO_FAST, TOO_MANY_REQUESTS
 pub use abuse::local_bans::{LocalBan, LocalBanTarget};
 pub use abuse::malformed::MalformedLines;
 pub use abuse::new_workers::WorkerRejections;
+pub use availability::{Availability, UNAVAILABLE, Unavailable};
 pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
 pub use config::{BanConfig, StratumConfig, Verification};
@@ -111,7 +114,7 @@ pub use difficulty::vardiff;
 pub use error::StratumError;
 pub use login::authorize::Grant;
 pub use server::certificate::{CertificateError, ServerCertificate};
-pub use server::handshake::{Stream, check_no_proxy_header};
+pub use server::handshake::{Duplex, Stream, check_no_proxy_header};
 pub use server::listener::{Encryption, Listener, Protocol};
 pub use server::{DrainHandle, NodeIdentity, StratumDeps, StratumServer};
 pub use share::submit::SubmittedShare;

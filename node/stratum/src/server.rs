@@ -32,6 +32,8 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
+use self::accept::Acceptor;
+use self::handshake::{Duplex, Stream};
 use crate::abuse::local_bans::{LocalBan, LocalBanTarget};
 use crate::abuse::new_workers::WorkerRejections;
 use crate::client::SessionSnapshot;
@@ -44,6 +46,7 @@ pub struct StratumServer {
     shared: Arc<Shared>,
     context: Arc<dyn AnyContext>,
     addresses: Vec<SocketAddr>,
+    acceptors: Vec<Acceptor>,
     /// Stops the tasks that the connections depend on.
     stop: CancellationToken,
     /// Stops the server if it is dropped without a shutdown.
@@ -59,6 +62,14 @@ impl StratumServer {
     /// Returns the listening addresses, with the ports that the system assigned.
     pub fn local_addresses(&self) -> &[SocketAddr] {
         &self.addresses
+    }
+
+    /// Serves a connection as if the first listener had accepted it, without TLS or a PROXY header.
+    /// See [`StratumConfig::is_simulated`](crate::StratumConfig::is_simulated).
+    pub fn accept(&self, stream: Box<dyn Duplex>, remote: SocketAddr) {
+        if let Some(acceptor) = self.acceptors.first() {
+            acceptor.admit_established(Stream::Right(stream), remote);
+        }
     }
 
     /// Returns the API for the coin's protocols; `None` if the server's coin is not `C`.

@@ -1,16 +1,17 @@
 //! A node's access to a XELIS network, and the mining server and payout service on top of it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_api::TemplateInfo;
+use parking_lot::Mutex;
 use raftpool_api::dto::node::Daemon;
+use raftpool_api::{Condition, TemplateInfo};
 use raftpool_chain::{
-    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, Template, TemplateFeed, Wallet,
-    WalletClient,
+    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, Template,
+    TemplateFeed, Wallet, WalletClient,
 };
+use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutService};
 use raftpool_proto::node::node_request::Request;
@@ -23,12 +24,18 @@ use tokio::task::JoinSet;
 
 use super::daemons::{ClusterDaemons, DaemonServer};
 use super::wallets::{WalletServer, peer_wallets};
-use super::{daemon_clients, network_of};
+use super::{daemon_clients_through, network_of};
 use crate::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::CoinConfig;
-use crate::system::{SystemClock, now_ms};
+use crate::formatting::duration;
+use crate::system::{Moment, now_ms};
 
-pub(super) struct XelisChain {
+/// How long a template may be overdue before the jobs are out of date: about two blocks.
+const TEMPLATE_OVERDUE_MAX_MS: u64 = 10_000;
+
+/// A node's access to a XELIS network.
+pub struct XelisChain {
+    clock: Arc<dyn Clock>,
     config: CoinConfig,
     network: Network,
     pool_address: Address,
@@ -39,38 +46,49 @@ pub(super) struct XelisChain {
     daemons: Arc<ClusterDaemons>,
     wallet: Option<Arc<dyn Wallet>>,
     templates: watch::Receiver<Option<Arc<Template>>>,
-    /// When the latest template arrived, in milliseconds since the Unix epoch.
-    template_at_ms: Arc<AtomicU64>,
+    /// When the latest template arrived.
+    template_at: Arc<Mutex<Option<Moment>>>,
     daemon_server: DaemonServer,
     wallet_server: Option<WalletServer>,
     _tasks: JoinSet<()>,
 }
 
 impl XelisChain {
-    pub(super) fn connect(deps: ChainDeps) -> anyhow::Result<Self> {
+    /// Starts following the chain. A `transport` replaces HTTP and the daemons' events.
+    pub fn connect(
+        deps: ChainDeps,
+        clock: Arc<dyn Clock>,
+        transport: Option<Arc<dyn RpcTransport>>,
+    ) -> anyhow::Result<Self> {
         let ChainDeps { config, params, cluster, peers } = deps;
         let (section, network) = (&config.sections.daemon, network_of(&config)?);
         let pool_address = Address::parse(&config.sections.pool.address, network)
             .with_context(|| config.key("pool.address"))?;
-        let wallet = wallet_client(&config, network)?;
+        let wallet = wallet_client(&config, network, transport.clone())?;
         let health = HealthSettings {
             peers_needed: section.peers_needed(network),
+            now_ms: Some(now_ms),
             ..HealthSettings::default()
         };
-        let local = DaemonSet::start_with(daemon_clients(&config)?, network, health);
+        let local = DaemonSet::start_with(
+            daemon_clients_through(&config, transport.as_ref())?,
+            network,
+            health,
+        );
         let daemons = ClusterDaemons::start(local.clone(), peers.clone(), network);
         let templates = TemplateFeed::start(
             daemons.clone(),
-            section.urls.clone(),
+            if transport.is_some() { Vec::new() } else { section.urls.clone() },
             pool_address.clone(),
             Duration::from_millis(section.template_poll_ms),
         );
-        let (mut tasks, template_at_ms) = (JoinSet::new(), Arc::new(AtomicU64::new(0)));
-        tasks.spawn(record_template_times(templates.clone(), template_at_ms.clone()));
+        let (mut tasks, template_at) = (JoinSet::new(), Arc::new(Mutex::new(None)));
+        tasks.spawn(record_template_times(templates.clone(), template_at.clone()));
         let serve_peer = |wallet| WalletServer::new(wallet, cluster, network, params.payees_max);
         Ok(Self {
             daemon_server: DaemonServer::new(local.clone(), network),
             wallet_server: wallet.clone().map(serve_peer),
+            clock,
             config,
             network,
             pool_address,
@@ -79,7 +97,7 @@ impl XelisChain {
             daemons,
             wallet,
             templates,
-            template_at_ms,
+            template_at,
             _tasks: tasks,
         })
     }
@@ -87,9 +105,10 @@ impl XelisChain {
     async fn mining_server(&self, deps: MiningDeps) -> anyhow::Result<StratumServer> {
         let server_deps = StratumDeps {
             cluster: deps.cluster,
-            clock: Arc::new(SystemClock),
+            clock: self.clock.clone(),
             registry: deps.registry,
             identity: deps.identity,
+            availability: deps.availability,
         };
         let xelis = XelisDeps {
             daemons: self.daemons.clone(),
@@ -130,17 +149,14 @@ impl Chain for XelisChain {
         let coin = XelisPayouts {
             daemons: self.daemons.clone(),
             wallet: self.wallet.clone(),
-            peer_wallets: match deps.hides_peer_wallets {
-                true => Arc::new(Vec::new),
-                false => peer_wallets(self.peers.clone()),
-            },
+            peer_wallets: peer_wallets(self.peers.clone()),
             pool_address: self.pool_address.clone(),
             network: self.network,
             peers_needed: self.config.sections.daemon.peers_needed(self.network),
         };
         let service_deps = PayoutDeps {
             cluster: deps.cluster,
-            clock: Arc::new(SystemClock),
+            clock: self.clock.clone(),
             coin: coin.into_coin(),
             registry: deps.registry,
             step_hook: deps.step_hook,
@@ -169,8 +185,18 @@ impl Chain for XelisChain {
             miner_reward_atomic: (template.miner_reward_atomic > 0)
                 .then_some(template.miner_reward_atomic),
             algorithm: template.algorithm.to_string(),
-            received_at_ms: self.template_at_ms.load(Ordering::Relaxed),
+            received_at_ms: self.template_at.lock().map_or(0, Moment::ms),
         })
+    }
+
+    fn conditions(&self) -> Vec<Condition> {
+        let Some(received) = *self.template_at.lock() else {
+            return vec![Condition::new("jobs", false, "no block template yet")];
+        };
+        let age_ms = received.age_ms();
+        let overdue_ms = age_ms.saturating_sub(self.config.sections.daemon.template_poll_ms);
+        let detail = format!("the last block template arrived {} ago", duration(age_ms));
+        vec![Condition::new("jobs", overdue_ms <= TEMPLATE_OVERDUE_MAX_MS, detail)]
     }
 
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {
@@ -182,6 +208,7 @@ impl Chain for XelisChain {
 pub(super) fn wallet_client(
     config: &CoinConfig,
     network: Network,
+    transport: Option<Arc<dyn RpcTransport>>,
 ) -> anyhow::Result<Option<Arc<dyn Wallet>>> {
     let (Some(wallet), Some(password)) = (&config.sections.wallet, &config.wallet_password) else {
         return Ok(None);
@@ -194,15 +221,15 @@ pub(super) fn wallet_client(
         true => &config.sections.daemon.urls,
         false => &wallet.daemon_urls,
     };
-    Ok(Some(Arc::new(client.with_daemons(daemons))))
+    Ok(Some(Arc::new(client.with_daemons(daemons).with_transport(transport))))
 }
 
 /// Records when each template arrives.
 async fn record_template_times(
     mut templates: watch::Receiver<Option<Arc<Template>>>,
-    template_at_ms: Arc<AtomicU64>,
+    template_at: Arc<Mutex<Option<Moment>>>,
 ) {
     while templates.changed().await.is_ok() {
-        template_at_ms.store(now_ms(), Ordering::Relaxed);
+        *template_at.lock() = Some(Moment::now());
     }
 }

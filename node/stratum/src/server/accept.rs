@@ -8,11 +8,10 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
 
-use crate::abuse::connection_limits::ConnectionPermit;
+use crate::abuse::connection_limits::{ConnectionPermit, ConnectionRejection};
 use crate::client::ConnectionInfo;
 use crate::coin::IncomingConnection;
-use crate::server::handshake::{HandshakeError, Port, STOPPING};
-use crate::server::listener::Encryption;
+use crate::server::handshake::{Established, HandshakeError, Port, STOPPING, Stream};
 use crate::server::proxy_header;
 use crate::shared::Shared;
 
@@ -50,6 +49,21 @@ impl Acceptor {
         }
     }
 
+    /// Serves a connection that needs no handshake.
+    pub(super) fn admit_established(&self, mut stream: Stream, remote: SocketAddr) {
+        let acceptor = self.clone();
+        self.shared.connections.spawn(async move {
+            match acceptor.shared.limits.admit_from(remote.ip()) {
+                Ok(permit) => {
+                    let hello_until = Instant::now() + acceptor.port.hello_timeout;
+                    let established = Established { stream, remote, is_encrypted: false };
+                    acceptor.serve(established, permit, hello_until);
+                }
+                Err(rejection) => acceptor.reject_established(&mut stream, remote, rejection).await,
+            }
+        });
+    }
+
     fn admit(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.shared.limits;
         // A proxy carries many miners. Each is counted once its own address is known.
@@ -68,12 +82,10 @@ impl Acceptor {
         }
     }
 
-    /// Sends the error to a rejected connection, over TLS if the rate limit allows a handshake.
+    /// Sends the error to a rejected connection. If the rate limit allows, it uses TLS and waits for
+    /// the miner to close, because a reset can discard the error before the miner has read it.
     fn reject(&self, stream: TcpStream, message: String) {
-        let may_be_tls = self.port.listener.encryption != Encryption::Plain;
-        let Some(permit) =
-            may_be_tls.then(|| self.shared.rejection_limiter.try_acquire()).flatten()
-        else {
+        let Some(permit) = self.shared.rejection_limiter.try_acquire() else {
             return self.port.try_send_error(&stream, &message);
         };
         let port = self.port.clone();
@@ -111,12 +123,24 @@ impl Acceptor {
             }
         };
         if let Err(rejection) = permit.claim(established.remote.ip()) {
-            self.shared.count_rejected(established.remote, rejection);
-            let response = self.port.handler.encode_rejection(&rejection.message());
-            let write = established.stream.write_all(&response);
-            let _ = tokio::time::timeout(REJECTION_TIMEOUT, write).await;
-            return;
+            let Established { stream, remote, .. } = &mut established;
+            return self.reject_established(stream, *remote, rejection).await;
         }
+        self.serve(established, permit, hello_until);
+    }
+
+    async fn reject_established(
+        &self,
+        stream: &mut Stream,
+        remote: SocketAddr,
+        rejection: ConnectionRejection,
+    ) {
+        self.shared.count_rejected(remote, rejection);
+        let response = self.port.handler.encode_rejection(&rejection.message());
+        let _ = tokio::time::timeout(REJECTION_TIMEOUT, stream.write_all(&response)).await;
+    }
+
+    fn serve(&self, established: Established, permit: ConnectionPermit, hello_until: Instant) {
         let protection = if established.is_encrypted { "tls" } else { "plain" };
         self.shared.metrics.handshakes.of(protection).inc();
         let info = ConnectionInfo {

@@ -14,16 +14,20 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::{self, ServerConfig};
-use tokio_rustls::server::TlsStream;
 use tokio_util::either::Either;
 
 use crate::coin::Handler;
 use crate::server::listener::{Encryption, Listener, PortOptions};
 use crate::server::proxy_header::{self, UNLISTED};
 
-/// An established connection. The TLS variant is boxed because its state is far larger than a
-/// socket.
-pub type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
+/// An established connection: a plain socket, or TLS or a simulated connection. The latter are boxed
+/// because their state is far larger.
+pub type Stream = Either<TcpStream, Box<dyn Duplex>>;
+
+/// A byte stream in both directions.
+pub trait Duplex: AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static> Duplex for T {}
 
 /// Number of leading bytes that suffice to detect a PROXY header.
 const PEEK_BYTES: usize = 12;
@@ -194,6 +198,9 @@ impl Port {
     /// Sends an error to a rejected connection, over TLS if the client uses it. The caller must
     /// apply a timeout.
     pub(crate) async fn reject(&self, stream: TcpStream, message: &str) {
+        if self.listener.encryption == Encryption::Plain {
+            return self.send_error(stream, true, message).await;
+        }
         let inspected = tokio::time::timeout(FIRST_BYTE_TIMEOUT, begins_with_tls(&stream)).await;
         let config = match (inspected, &self.tls) {
             (Ok(Ok(true)), Some(config)) => config,

@@ -26,6 +26,7 @@ use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::new_workers::NewWorkers;
 use crate::abuse::shedding::LoadShedder;
+use crate::availability::Availability;
 use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
@@ -76,6 +77,8 @@ pub struct StratumDeps {
     /// Each server needs its own registry.
     pub registry: prometheus::Registry,
     pub identity: NodeIdentity,
+    /// While the node is unavailable, the server closes its connections and rejects new ones.
+    pub availability: Availability,
 }
 
 impl StratumServer {
@@ -91,7 +94,7 @@ impl StratumServer {
         coin: Arc<C>,
     ) -> Result<Self, StratumError> {
         config.check()?;
-        let listeners = listen(&config.listeners).await?;
+        let listeners = listen(if config.is_simulated { &[] } else { &config.listeners }).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
         let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
         let (context, batcher, ban_proposer) = build(&config, &deps, coin, blocks.clone())?;
@@ -100,11 +103,12 @@ impl StratumServer {
 
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
-        for ((listener, address), port) in listeners.into_iter().zip(ports) {
-            let Listener { protocol, encryption, .. } = port.listener;
+        let acceptors = ports.into_iter().map(|port| Acceptor::new(shared.clone(), port));
+        let acceptors: Vec<_> = acceptors.collect();
+        for (index, (listener, address)) in listeners.into_iter().enumerate() {
+            let Listener { protocol, encryption, .. } = config.listeners[index];
             tracing::info!(%address, speaks = ?protocol, ?encryption, "listening for miners");
-            let acceptor = Acceptor::new(shared.clone(), port);
-            connections.spawn(acceptor.run(listener));
+            connections.spawn(acceptors[index].clone().run(listener));
         }
         connections.spawn(upkeep::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
@@ -118,6 +122,7 @@ impl StratumServer {
             shared,
             context,
             addresses,
+            acceptors,
             jobs: tokio::spawn(jobs),
             batcher: tokio::spawn(batcher.run(stop.clone())),
             _on_drop: [drain.drop_guard(), stop.clone().drop_guard()],
@@ -177,7 +182,8 @@ fn build<C: Coin>(
     let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
     let blocked = Arc::new(BlockedAddresses::new(config.bans));
-    let limits = ConnectionLimits::new(config, blocked.clone(), metrics.abuse.shed.clone());
+    let (availability, shed) = (deps.availability.clone(), metrics.abuse.shed.clone());
+    let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
     let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
     let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
     let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone()));
@@ -195,8 +201,9 @@ fn build<C: Coin>(
     let shared = Arc::new(Shared {
         cluster: deps.cluster.clone(),
         clock: deps.clock.clone(),
-        authorizer: build_authorizer(config, deps, coin.clone(), &guard, &responder, load),
+        authorizer: build_authorizer::<C>(config, deps, coin.clone(), &guard, &responder, load),
         metrics,
+        availability,
         drain: CancellationToken::new(),
         connections: TaskTracker::new(),
         next_number: AtomicU64::new(1),
@@ -221,7 +228,7 @@ fn build<C: Coin>(
     Ok((context, batcher, ban_proposer))
 }
 
-fn build_authorizer(
+fn build_authorizer<C: Coin>(
     config: &StratumConfig,
     deps: &StratumDeps,
     payees: Arc<dyn Payees>,
@@ -232,6 +239,7 @@ fn build_authorizer(
     Authorizer {
         cluster: deps.cluster.clone(),
         payees,
+        has_cryptonote_logins: C::HAS_CRYPTONOTE_LOGINS,
         target: VardiffTarget {
             interval_ms: config.target_share_interval_ms,
             minimum: config.minimum_difficulty,
@@ -281,6 +289,7 @@ fn build_validator<C: Coin>(
         blocks,
         coin: coin.clone(),
         checks_difficulty: config.verification != Verification::CostOnly,
+        hashes_inline: config.is_simulated && config.verification != Verification::WithoutHashing,
     });
     (validator, batcher)
 }
@@ -291,7 +300,7 @@ fn start_verifier<C: Coin>(
     load: &Arc<AtomicUsize>,
     validator: &Arc<Validator<C>>,
 ) -> Result<Option<Verifier<Task<C>>>, StratumError> {
-    if config.verification == Verification::WithoutHashing {
+    if config.verification == Verification::WithoutHashing || config.is_simulated {
         return Ok(None);
     }
     let validator = validator.clone();

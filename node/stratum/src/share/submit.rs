@@ -109,6 +109,9 @@ impl<C: Coin> Context<C> {
 
     fn verify(&self, task: Task<C>) {
         match &self.verifier {
+            None if self.validator.hashes_inline => {
+                self.validator.verify(&mut self.coin.new_hasher(), task);
+            }
             None => self.validator.credit_if_fresh(task.share, &task.job),
             Some(verifier) => {
                 if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {

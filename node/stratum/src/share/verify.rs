@@ -191,6 +191,8 @@ pub(crate) struct Validator<C> {
     pub(crate) coin: Arc<C>,
     /// `false` only in load tests.
     pub(crate) checks_difficulty: bool,
+    /// `true` only in simulations, which have no verifier threads.
+    pub(crate) hashes_inline: bool,
 }
 
 impl<C: Mining> Validator<C> {

@@ -73,12 +73,13 @@ pub use daemon::{
     Template,
 };
 pub use daemon_client::DaemonClient;
-pub use daemon_set::{DaemonHealth, DaemonSet, HealthSettings, PeersNeeded};
+pub use daemon_set::{DaemonHealth, DaemonSet, HealthSettings, PeersNeeded, TIP_AGE_MAX};
 pub use emission::miner_reward_max_atomic;
 pub use error::ChainError;
 pub use hash::Hash;
 pub use header::{BlockHeader, CodecError, HEADER_SIZE_MIN, TIPS_MAX};
 pub use network::{Network, UnknownNetwork};
+pub use rpc::RpcTransport;
 pub use rpc::endpoint::without_credentials;
 pub use template_feed::TemplateFeed;
 pub use timing::{BLOCK_TIME_MS, STABLE_HEIGHTS};
