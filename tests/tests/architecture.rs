@@ -59,7 +59,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool", &["raftpool-node"]),
 ];
 
-const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests"];
+const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests", "raftpool-sim"];
 
 /// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow
 /// down its build.

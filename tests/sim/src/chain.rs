@@ -1,0 +1,119 @@
+//! The simulated XELIS network, with a daemon and a wallet for each node, and what the nodes send to
+//! it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use raftpool_chain::{BlockHeader, BoxFuture, Hash, RpcTransport};
+use raftpool_devnet::{Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint};
+use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+
+use crate::runtime::{fail, now_ms};
+use crate::world::World;
+
+/// Interval between the blocks of other miners.
+pub const BLOCK_TIME_MS: u64 = 1_000;
+pub const STABLE_DEPTH: u64 = 8;
+pub const DAEMON_PORT: u16 = 8_000;
+pub const WALLET_PORT: u16 = 9_000;
+
+pub struct Chain {
+    pub control: Control,
+    /// The height of each template that a daemon has served, by work hash.
+    heights: Mutex<BTreeMap<String, u64>>,
+    /// Transactions that are known to have been committed to a ledger.
+    pub stored: Mutex<BTreeSet<[u8; 32]>>,
+    _devnet: Devnet,
+}
+
+impl Chain {
+    /// One share in `difficulty` is a block.
+    pub async fn start(nodes: usize, difficulty: u128, dialect: Dialect) -> anyhow::Result<Self> {
+        let mut config = DevnetConfig {
+            difficulty: DifficultyRule::Fixed(difficulty),
+            block_time_ms: BLOCK_TIME_MS,
+            stable_depth: STABLE_DEPTH,
+            daemons: nodes,
+            wallets: nodes,
+            dialect,
+            auto_mine_every_ms: Some(BLOCK_TIME_MS),
+            is_in_process: true,
+            ..DevnetConfig::new(Arc::new(now_ms), rand::random())
+        };
+        (config.listen.daemon_port, config.listen.wallet_port) = (DAEMON_PORT, WALLET_PORT);
+        let devnet = Devnet::start(config).await?;
+        let control = devnet.control();
+        control.produce_blocks(STABLE_DEPTH, None)?;
+        Ok(Self { control, heights: Mutex::default(), stored: Mutex::default(), _devnet: devnet })
+    }
+
+    /// Returns whether a job is so far behind that its block could not be paid.
+    pub fn is_outdated(&self, work_hash: &str) -> bool {
+        let heights = self.heights.lock();
+        let tip = heights.values().max().copied().unwrap_or(0);
+        heights.get(work_hash).is_none_or(|height| height + STABLE_DEPTH < tip)
+    }
+
+    fn record_template(&self, response: &Value) -> Option<()> {
+        let bytes = hex::decode(response["result"]["template"].as_str()?).ok()?;
+        let header = BlockHeader::decode(&bytes).ok()?;
+        self.heights.lock().insert(header.work_hash().to_string(), header.height);
+        Some(())
+    }
+}
+
+/// One process's connections to its daemon and wallet.
+pub struct ChainTransport {
+    pub world: Arc<World>,
+    pub node_id: u64,
+    pub killed: CancellationToken,
+}
+
+impl ChainTransport {
+    /// Guarantee P3: a transaction is committed before any daemon sees it.
+    fn check_is_stored(&self, request: &Value) {
+        let bytes = hex::decode(request["params"]["data"].as_str().unwrap_or_default());
+        let hash = Hash::of(&bytes.unwrap_or_default());
+        let has_it = |process: &Arc<crate::node::Process>| {
+            process.view(|view| view.payout_id_of(&hash.0)).flatten().is_some()
+        };
+        let is_new = self.world.chain.stored.lock().insert(hash.0);
+        if is_new && !self.world.processes().iter().any(has_it) {
+            fail(format_args!("P3: node {} sent a transaction that is not stored", self.node_id));
+        }
+    }
+
+    async fn call(&self, authority: &str, request: Value) -> io::Result<Value> {
+        let port = authority.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
+        let (endpoint, index) = match port.ok_or(ErrorKind::ConnectionRefused)? {
+            port @ WALLET_PORT.. => (Endpoint::Wallet, port - WALLET_PORT),
+            port => (Endpoint::Daemon, port - DAEMON_PORT),
+        };
+        let method = request["method"].as_str().unwrap_or_default().to_owned();
+        if method == "submit_transaction" {
+            self.check_is_stored(&request);
+        }
+        let response = self.world.chain.control.call(endpoint, index.into(), request).await?;
+        match method.as_str() {
+            "get_block_template" => self.world.chain.record_template(&response).unwrap_or(()),
+            "build_transaction" => self.world.reach_step(self.node_id, "inside-build"),
+            "submit_transaction" => self.world.reach_step(self.node_id, "inside-send"),
+            _ => {}
+        }
+        Ok(response)
+    }
+}
+
+impl RpcTransport for ChainTransport {
+    fn post(&self, authority: String, request: Value) -> BoxFuture<'_, io::Result<Vec<u8>>> {
+        Box::pin(async move {
+            if self.killed.is_cancelled() {
+                return std::future::pending().await;
+            }
+            Ok(serde_json::to_vec(&self.call(&authority, request).await?)?)
+        })
+    }
+}

@@ -1,0 +1,257 @@
+//! The guarantees, as miners and the chain observe them. The first violation ends the run.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::view::{self, BlockStatus, LedgerView, PayoutStatus};
+use rand::seq::IndexedRandom;
+use tokio::time::{Instant, sleep};
+
+use crate::chain::BLOCK_TIME_MS;
+use crate::miner::Miner;
+use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC};
+use crate::runtime::{fail, note, now_ms};
+use crate::world::World;
+
+/// The most work that a miner may lose to a fault of a minority.
+pub const LOST_WORK_MAX: Duration = Duration::from_secs(20);
+/// Guarantee P6: the time within which a node that cannot store shares releases its miners.
+pub const RELEASE_SECONDS: u64 = 15;
+/// Guarantee P10: the time within which a new block is settled and a new payout is confirmed.
+const PAYOUT_SECONDS: u64 = 120;
+/// The time within which every node serves again once the faults have ended.
+const RECOVERY_SECONDS: u64 = 30;
+/// The clock skew that nodes tolerate.
+const LEDGER_AHEAD_MAX_MS: u64 = 60_000;
+
+#[derive(Default)]
+pub struct Observations {
+    /// Log indexes that were committed at the given times.
+    pub commits: Vec<(Instant, u64)>,
+    /// The faulty nodes, while they are known to be a minority.
+    pub minority: Option<BTreeSet<u64>>,
+    /// Funds that have left the wallet without the pool's knowledge.
+    pub stolen_atomic: u64,
+}
+
+impl Observations {
+    fn committed_before(&self, age: Duration) -> u64 {
+        let old = self.commits.iter().filter(|(at, _)| at.elapsed() >= age);
+        old.map(|(_, index)| *index).max().unwrap_or(0)
+    }
+}
+
+/// Checks guarantee P6 until the next [`recover`]. Only a minority may be faulty from now on.
+pub fn watch_miners(world: &World) {
+    world.observed.lock().minority = Some(BTreeSet::new());
+    for miner in &world.miners {
+        let mut state = miner.state.lock();
+        (state.lost, state.longest_response) = (Duration::ZERO, Duration::ZERO);
+    }
+}
+
+/// Allows a node to release its miners.
+pub fn mark_faulty(world: &World, node_id: u64) {
+    if let Some(minority) = &mut world.observed.lock().minority {
+        minority.insert(node_id);
+    }
+}
+
+pub fn record_commit(world: &World, machine: &Machine) {
+    if let Some(process) = machine.process() {
+        let index = process.applied_index();
+        world.observed.lock().commits.push((Instant::now(), index));
+    }
+}
+
+pub fn check_lost_work(world: &World, miner: &Miner) {
+    let is_watched = world.observed.lock().minority.is_some();
+    if is_watched && miner.state.lock().lost > LOST_WORK_MAX {
+        let home = miner.home;
+        fail(format_args!(
+            "P6: miner {home} lost more than {LOST_WORK_MAX:?} of work{}",
+            world.describe()
+        ));
+    }
+}
+
+pub fn check_disconnect(world: &World, machine: &Machine) {
+    let is_healthy =
+        world.observed.lock().minority.as_ref().is_some_and(|it| !it.contains(&machine.id));
+    if is_healthy {
+        fail(format_args!("P6: healthy node {} dropped a miner{}", machine.id, world.describe()));
+    }
+}
+
+pub fn check_admission(world: &World, machine: &Machine) {
+    let required = world.observed.lock().committed_before(Duration::from_secs(RELEASE_SECONDS));
+    if machine.process().is_some_and(|process| process.applied_index() < required) {
+        fail(format_args!(
+            "P6: node {} admitted a miner although it lacks entry {required}",
+            machine.id
+        ));
+    }
+}
+
+/// Checks that a linearizable read on any node sees every share that was accepted before it began.
+/// Never returns.
+pub async fn check_reads(world: &World) {
+    loop {
+        sleep(Duration::from_secs(2)).await;
+        let required = world.observed.lock().committed_before(Duration::ZERO);
+        let Some(process) = world.processes().choose(&mut rand::rng()).cloned() else {
+            continue;
+        };
+        if process.raft.linearize().await.is_ok_and(|index| index < required) {
+            fail(format_args!("a linearizable read lacks entry {required}{}", world.describe()));
+        }
+    }
+}
+
+/// Guarantee P10: waits until a block that is found from now on is settled, and a payout that is
+/// reserved from now on is confirmed.
+pub async fn payouts_continue(world: &World) {
+    let counters = async || world.view(|view| Ok((view.totals()?.blocks, view.next_payout_id()?)));
+    let (blocks, payout_id) = world.until("a node runs", RECOVERY_SECONDS, counters).await;
+    let has_paid = move |view: &LedgerView<'_>| {
+        let (mut found, mut payouts) = (view.blocks(None, 16)?, view.payouts(None, 4)?);
+        found.retain(|it| it.number > blocks && matches!(it.status, BlockStatus::Settled { .. }));
+        payouts
+            .retain(|it| it.id >= payout_id && matches!(it.status, PayoutStatus::Confirmed { .. }));
+        Ok(!found.is_empty() && !payouts.is_empty())
+    };
+    let expectation = "P10: a block is settled and a payout is confirmed";
+    world.until(expectation, PAYOUT_SECONDS, async || world.view(has_paid)?.then_some(())).await;
+    note("a new block is settled and a new payout is confirmed");
+}
+
+/// Waits until every node accepts the shares of its own miner.
+pub async fn recover(world: &World) {
+    let serves =
+        |machine: &Machine| machine.process().is_some_and(|it| it.availability.current().is_ok());
+    let all_serve = async || world.machines().iter().all(|it| serves(it)).then_some(());
+    world.until("every node serves", RECOVERY_SECONDS, all_serve).await;
+    if world.observed.lock().minority.take().is_some() {
+        let lost = world.miners.iter().map(|miner| miner.state.lock().lost).max();
+        note(format_args!("a miner lost at most {:?} of work", lost.unwrap_or_default()));
+    }
+    let since = Instant::now();
+    let is_home = |miner: &Miner| {
+        miner.return_home();
+        miner.state.lock().last_accepted.is_some_and(|(site, at)| site == miner.home && at >= since)
+    };
+    let all_home = async || {
+        let away = world.miners.iter().filter(|miner| !is_home(miner));
+        (away.count() == 0).then_some(())
+    };
+    world.until("every node accepts shares", RECOVERY_SECONDS, all_home).await;
+    note("every node accepts shares");
+}
+
+/// Stops the miners, waits until everything is paid, and checks guarantees P1 to P4.
+pub async fn audit(world: &World) -> anyhow::Result<()> {
+    check_shares(world).await?;
+    world.miners.iter().for_each(|miner| miner.state.lock().is_stopped = true);
+    world.chain.control.auto_mine(Some(BLOCK_TIME_MS / 4), 0);
+    sleep(Duration::from_secs(2)).await;
+    let is_idle = async || world.view(is_all_paid)?.then_some(());
+    world
+        .until("P10: every block is settled and every balance is paid", PAYOUT_SECONDS, is_idle)
+        .await;
+    let (index, digest) = check_ledgers(world).await?;
+    check_shares(world).await?;
+    check_funds(world)?;
+    let totals = world.view(|view| view.totals()).context("no node runs")?;
+    note(format_args!(
+        "passed with {} shares, {} blocks and {} payouts; digest {} at index {index}",
+        totals.shares,
+        totals.blocks,
+        totals.payouts,
+        hex::encode(&digest[..8]),
+    ));
+    Ok(())
+}
+
+fn is_all_paid(view: &LedgerView<'_>) -> view::Result<bool> {
+    Ok(view.blocks_maturing()?.is_empty()
+        && view.blocks_undistributed()?.is_empty()
+        && view.open_payouts()?.is_empty()
+        && view.payable(PAYOUT_THRESHOLD_ATOMIC, 1)?.is_empty())
+}
+
+/// Guarantees P1 and P2: each connection is credited with at least its accepted shares, and at most
+/// those that it submitted.
+pub async fn check_shares(world: &World) -> anyhow::Result<()> {
+    let newest = async || {
+        let leader = world.leader()?.process()?;
+        let accepted: Vec<_> =
+            world.miners.iter().map(|it| it.state.lock().receipts.clone()).collect();
+        leader.raft.linearize().await.ok().map(|_| (leader, accepted))
+    };
+    let (leader, before) = world.until("there is a leader", RECOVERY_SECONDS, newest).await;
+    for (miner, receipts) in world.miners.iter().zip(before) {
+        for (number, receipt) in receipts.iter().enumerate() {
+            let (home, name) = (miner.home, format!("w{number}"));
+            let worker = leader.view(|view| view.worker(&miner.address, &name));
+            let credited = worker.context("the leader has stopped")?.map_or(0, |it| it.shares);
+            let (accepted, submitted) =
+                (receipt.accepted, miner.state.lock().receipts[number].submitted);
+            ensure!(
+                credited >= accepted,
+                "P1: miner {home} {name}: {accepted} shares accepted, {credited} credited"
+            );
+            ensure!(
+                credited <= submitted,
+                "P2: miner {home} {name}: {submitted} shares submitted, {credited} credited"
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Checks that all nodes have the same ledger, and that it passes a full verification.
+async fn check_ledgers(world: &World) -> anyhow::Result<(u64, [u8; 32])> {
+    let at_same_index = async || {
+        let summary = |view: &LedgerView<'_>| Ok((view.index()?, view.digest()?));
+        let summaries =
+            world.processes().iter().map(|it| it.view(summary)).collect::<Option<Vec<_>>>()?;
+        summaries.iter().all(|(index, _)| *index == summaries[0].0).then_some(summaries)
+    };
+    let summaries =
+        world.until("every node has every entry", RECOVERY_SECONDS, at_same_index).await;
+    ensure!(summaries.iter().all(|it| *it == summaries[0]), "the ledgers differ: {summaries:?}");
+    for process in world.processes() {
+        let violations = process.view(|view| view.verify()).context("a node has stopped")?;
+        ensure!(violations.is_empty(), "P4: {violations:?}");
+    }
+    Ok(summaries[0])
+}
+
+/// Guarantees P3 and P4: the chain has paid what the ledger says, and the wallet holds the rest.
+fn check_funds(world: &World) -> anyhow::Result<()> {
+    let (chain, wallet) = (world.chain.control.state(), world.chain.control.wallet_address());
+    for miner in &world.miners {
+        let payments = chain.executed.iter().flat_map(|transaction| &transaction.payments);
+        let received: u64 = payments.filter(|(to, _)| *to == miner.address).map(|it| it.1).sum();
+        let recorded = world.view(|view| view.miner(&miner.address)).flatten();
+        let (home, paid) = (miner.home, recorded.map_or(0, |it| it.paid_atomic));
+        ensure!(
+            received == paid,
+            "P3: miner {home} received {received}, but the ledger has paid {paid}"
+        );
+    }
+    let account = chain.accounts.iter().find(|account| account.address == wallet);
+    let balance = account.map_or(0, |it| it.balance_atomic) + world.observed.lock().stolen_atomic;
+    let ledger =
+        world.view(|view| Ok((view.accounts()?.expected_in_wallet_atomic(), view.time_ms()?)));
+    let (expected, ledger_ms) = ledger.context("no node runs")?;
+    // The wallet has more if a node died before it had recorded a block.
+    ensure!(
+        i128::from(balance) >= expected,
+        "P4: the wallet has {balance}, but the ledger expects {expected}"
+    );
+    ensure!(ledger_ms <= now_ms() + LEDGER_AHEAD_MAX_MS, "a wrong clock has entered the ledger");
+    Ok(())
+}

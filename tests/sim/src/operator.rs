@@ -1,0 +1,197 @@
+//! An operator, who follows the manual and repeats a command until it has taken effect.
+
+use std::sync::Arc;
+
+use anyhow::Context;
+use raftpool::simulation;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AbandonPayout, PausePayouts, ReconcilePayouts, ReleasePayout};
+use raftpool_ledger::view::PayoutStatus;
+use raftpool_ledger::{Cluster, Outcome, compose};
+use raftpool_payout::PayoutQueries;
+use raftpool_raft::{CertificateAuthority, Identity, RaftNode};
+use raftpool_store::{BackupRequest, StoreOptions, restore_backup};
+
+use crate::node::{Machine, ca_directory};
+use crate::runtime::{self, fail, note, now_ms};
+use crate::world::World;
+
+/// The time within which an operator's task must succeed.
+pub const TASK_SECONDS: u64 = 90;
+pub const REASON: &str = "simulation";
+
+/// Creates the cluster, and starts the miners.
+pub async fn create_cluster(world: &Arc<World>) -> anyhow::Result<()> {
+    let (first, _) = install_cluster(world)?;
+    first.start().await?;
+    first.process().context("the node has died")?.raft.bootstrap_cluster().await?;
+    add_other_nodes(world).await?;
+    world.miners.iter().for_each(|miner| miner.start(world));
+    Ok(())
+}
+
+/// Replaces a machine with a new one at the same site.
+pub async fn replace(world: &Arc<World>, old: &Machine) -> anyhow::Result<()> {
+    let new = Machine::install(world, old.site)?;
+    add_learner(world, &new).await?;
+    let swapped = async || {
+        let leader = leader(world)?;
+        leader.swap(old.id, new.id).await.is_ok().then_some(()).or_else(|| {
+            let voters = leader.status().voters;
+            (voters.contains(&new.id) && !voters.contains(&old.id)).then_some(())
+        })
+    };
+    world.until("the nodes are swapped", TASK_SECONDS, swapped).await;
+    note(format_args!("node {} has replaced node {}", new.id, old.id));
+    world.machines.lock()[old.site] = new;
+    old.stop().await
+}
+
+/// Starts a new machine, and adds it to the cluster without a vote.
+pub async fn add_learner(world: &World, machine: &Arc<Machine>) -> anyhow::Result<()> {
+    machine.start().await?;
+    let added = async || leader(world)?.add_learner(machine.id, &machine.address()).await.ok();
+    world.until("a node is added", TASK_SECONDS, added).await;
+    Ok(())
+}
+
+pub async fn promote(world: &World, ids: &[u64]) {
+    let promoted = async || leader(world)?.promote(ids, false).await.ok();
+    world.until("the nodes are promoted", TASK_SECONDS, promoted).await;
+}
+
+/// Creates a backup, loses every machine after `meanwhile`, and restores the backup to new ones.
+pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> anyhow::Result<()> {
+    let receipts: Vec<_> = world.miners.iter().map(|it| it.state.lock().receipts.clone()).collect();
+    let backed_up = async || {
+        let leader = leader(world)?;
+        leader.linearize().await.ok()?;
+        let request = BackupRequest {
+            directory: runtime::directory().join("backups"),
+            created_at_ms: now_ms(),
+            program: REASON.to_owned(),
+            kept_max: 1,
+            attachments: Vec::new(),
+        };
+        leader.back_up(request).await.ok()
+    };
+    let backup = world.until("a backup is created", TASK_SECONDS, backed_up).await;
+    meanwhile.await;
+    world.machines().iter().for_each(|machine| machine.kill());
+    for machine in world.machines() {
+        machine.stop().await?;
+    }
+    let (first, cluster_id) = install_cluster(world)?;
+    let identity = Identity { cluster_id, node_id: first.id };
+    let options =
+        StoreOptions::new(first.data_directory(), identity, Arc::new(|it: &str| fail(it)));
+    let bootstrap = simulation::bootstrap(&first.config, REASON);
+    restore_backup(&backup.path, &options, &bootstrap, &[], &|_, _| {})?;
+    note("the backup is restored");
+    // Responses that were on their way arrive before the new cluster starts.
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    world.observed.lock().commits.clear();
+    for (miner, saved) in world.miners.iter().zip(receipts) {
+        for (number, receipt) in miner.state.lock().receipts.iter_mut().enumerate() {
+            receipt.accepted = saved.get(number).map_or(0, |saved| saved.accepted);
+        }
+    }
+    first.start().await?;
+    add_other_nodes(world).await?;
+    world.until("the ledger is reconciled", TASK_SECONDS, async || reconcile(world).await).await;
+    command(world, pause(false)).await;
+    Ok(())
+}
+
+/// Does the next step of the runbook for a payout whose nonce another transaction has used.
+pub async fn resolve_foreign_spend(world: &World) -> Option<Outcome> {
+    world.view(|view| view.payouts_paused())??;
+    let body = match world.view(|view| view.open_payout())? {
+        Some(payout) if payout.status == PayoutStatus::Reserved => release(world, payout.id)?,
+        Some(payout) => {
+            queries(world)?.nonce_of(payout.id).filter(|nonce| nonce.is_used_by_another)?;
+            let reason = REASON.to_owned();
+            Body::AbandonPayout(AbandonPayout { payout_id: payout.id, reason, keeps_nonce: false })
+        }
+        None => pause(false),
+    };
+    propose(world, body).await
+}
+
+/// Proposes a command until it is done.
+pub async fn command(world: &World, body: Body) {
+    let done = async || (propose(world, body.clone()).await? == Outcome::Done).then_some(());
+    world.until("an operator's command is done", TASK_SECONDS, done).await;
+}
+
+/// Proposes a command once, and returns its outcome if that is known.
+pub async fn propose(world: &World, body: Body) -> Option<Outcome> {
+    let name = raftpool_ledger::command_name(&body);
+    let outcome = leader(world)?.propose(compose("operator", now_ms(), body)).await.ok()?.outcome;
+    note(format_args!("operator: {name}: {outcome:?}"));
+    Some(outcome)
+}
+
+pub fn pause(paused: bool) -> Body {
+    Body::PausePayouts(PausePayouts { paused, reason: REASON.to_owned(), ..Default::default() })
+}
+
+pub fn release(world: &World, payout_id: u64) -> Option<Body> {
+    let (reason, term) = (REASON.to_owned(), leader(world)?.leadership().term);
+    Some(Body::ReleasePayout(ReleasePayout { payout_id, reason, term, is_manual: true }))
+}
+
+pub fn leader(world: &World) -> Option<Arc<RaftNode>> {
+    Some(world.leader()?.process()?.raft.clone())
+}
+
+fn queries(world: &World) -> Option<PayoutQueries> {
+    let process = world.leader()?.process()?;
+    process.services.lock().as_ref().map(|services| services.payouts.queries())
+}
+
+/// Creates a CA and a machine for each site. Returns the first machine and the cluster's ID.
+fn install_cluster(world: &Arc<World>) -> anyhow::Result<(Arc<Machine>, [u8; 16])> {
+    let cluster_id = rand::random();
+    let _ = std::fs::remove_dir_all(ca_directory());
+    CertificateAuthority::create(&ca_directory(), cluster_id, now_ms())?;
+    let machines = (0..world.setup.nodes).map(|site| Machine::install(world, site));
+    let machines = machines.collect::<anyhow::Result<Vec<_>>>()?;
+    let first = machines[0].clone();
+    *world.machines.lock() = machines;
+    Ok((first, cluster_id))
+}
+
+async fn add_other_nodes(world: &World) -> anyhow::Result<()> {
+    let has_settings = async || world.view(|view| view.settings())?;
+    world.until("the pool has settings", TASK_SECONDS, has_settings).await;
+    let others = world.machines().split_off(1);
+    for machine in &others {
+        add_learner(world, machine).await?;
+    }
+    promote(world, &others.iter().map(|machine| machine.id).collect::<Vec<_>>()).await;
+    Ok(())
+}
+
+/// Records the payouts that the chain has executed since the backup.
+async fn reconcile(world: &World) -> Option<()> {
+    let found = queries(world)?.reconciliation().await.ok()?;
+    if !found.problems.is_empty() || !found.payee_problems.is_empty() {
+        return None;
+    }
+    for spend in found.spends.into_iter().map(Some).chain([None]) {
+        let body = Body::ReconcilePayouts(ReconcilePayouts {
+            is_complete: spend.is_none(),
+            spend,
+            stable_height: found.stable_height,
+            reason: REASON.to_owned(),
+        });
+        if propose(world, body).await? != Outcome::Done {
+            // An unsigned payout must be cancelled first.
+            let open = world.view(|view| view.open_payout())??;
+            propose(world, release(world, open.id)?).await;
+            return None;
+        }
+    }
+    Some(())
+}

@@ -1,0 +1,291 @@
+//! The course of a run: random faults, or a script with checks of its own. Every run ends with the
+//! audit.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use clap::ValueEnum;
+use futures_util::future::try_join_all;
+use raftpool_devnet::Dialect;
+use raftpool_raft::Timing;
+use tokio::time::{Instant, sleep};
+
+use crate::Options;
+use crate::checks::{
+    self, LOST_WORK_MAX, RELEASE_SECONDS, payouts_continue, recover, watch_miners,
+};
+use crate::faults::{Fault, PAYOUT_STEPS, any, inject, inject_on, interrupt_payout};
+use crate::network::LATENCY_MAX_MS;
+use crate::node::Machine;
+use crate::operator;
+use crate::runtime::{fail, note, now_ms, skip_ms};
+use crate::world::{Setup, World};
+
+const DAY_MS: u64 = 86_400_000;
+/// The timing that the manual advises for nodes that are 400 ms apart.
+const DISTANT: Timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Scenario {
+    /// Overlapping faults of up to three kinds, then one lasting fault; consecutive seeds take each
+    /// kind in turn
+    Random,
+    /// The leader of a local cluster is killed
+    Election,
+    /// Two of three nodes are killed
+    LostMajority,
+    /// The leader is drained
+    Drain,
+    /// A node is added through a leader that is cut off
+    InterruptedAdd,
+    /// The leader is killed or cut off at every step of a payout, each time with another fault
+    PayoutCrashes,
+    /// 400 days pass without an operator
+    Calendar,
+}
+
+pub async fn run(options: &Options) -> anyhow::Result<()> {
+    let setup = setup(options);
+    note(format_args!("seed {}: {setup:?}", options.seed));
+    let world = &World::new(setup).await?;
+    operator::create_cluster(world).await?;
+    recover(world).await;
+    match options.scenario {
+        Scenario::Random => random(world, options).await?,
+        Scenario::Election => election(world).await?,
+        Scenario::LostMajority => lost_majority(world).await?,
+        Scenario::Drain => drain(world).await?,
+        Scenario::InterruptedAdd => interrupted_add(world).await?,
+        Scenario::PayoutCrashes => payout_crashes(world).await?,
+        Scenario::Calendar => calendar(world).await?,
+    }
+    checks::audit(world).await
+}
+
+fn setup(options: &Options) -> Setup {
+    let scripted = Setup {
+        nodes: 3,
+        latency_ms: 1,
+        timing: DISTANT,
+        snapshot_entries: any(&[40, 100_000]),
+        share_interval: Duration::from_secs(2),
+        dialect: any(&Dialect::ALL),
+        renews_certificates: options.scenario == Scenario::Calendar,
+        bug: options.bug,
+    };
+    match options.scenario {
+        Scenario::Random => Setup {
+            nodes: if rand::random_ratio(1, 8) { 5 } else { 3 },
+            latency_ms: any(&[1, 1, 20, 50, 100, LATENCY_MAX_MS]),
+            ..scripted
+        },
+        Scenario::Election => Setup {
+            timing: Timing::default(),
+            share_interval: Duration::from_millis(250),
+            ..scripted
+        },
+        _ => scripted,
+    }
+}
+
+async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
+    let all = Fault::value_variants();
+    let lasting = options.fault.unwrap_or(all[options.seed as usize % all.len()]);
+    let mut enabled: Vec<_> = match options.fault {
+        Some(fault) => vec![fault],
+        None => (0..rand::random_range(1..=3)).map(|_| any(all)).collect(),
+    };
+    enabled.retain(|fault| fault.may_overlap());
+    let count = if enabled.is_empty() { 0 } else { rand::random_range(2..=6) };
+    let overlapping = (0..count).map(|_| async {
+        pause(0, 10_000).await;
+        inject(world, any(&enabled), pause(100, 6_000)).await
+    });
+    tokio::select! {
+        result = try_join_all(overlapping) => result.map(drop)?,
+        () = checks::check_reads(world) => {}
+    }
+    recover(world).await;
+    checks::check_shares(world).await?;
+
+    if lasting.spares_majority() {
+        watch_miners(world);
+        inject(world, lasting, outlast_losses(world)).await?;
+    } else {
+        inject(world, lasting, pause(5_000, 20_000)).await?;
+    }
+    recover(world).await;
+    Ok(())
+}
+
+/// Lasts until the pool has paid, and a miner whose work is wasted would have reached the limit.
+async fn outlast_losses(world: &World) {
+    tokio::join!(payouts_continue(world), sleep(LOST_WORK_MAX + 2 * world.setup.share_interval));
+}
+
+async fn pause(min_ms: u64, max_ms: u64) {
+    sleep(Duration::from_millis(rand::random_range(min_ms..=max_ms))).await;
+}
+
+/// Guarantee P5: the other nodes' miners lose nothing, and wait for at most a second.
+async fn election(world: &Arc<World>) -> anyhow::Result<()> {
+    for _ in 0..3 {
+        let leader = world.leader().context("there is no leader")?;
+        watch_miners(world);
+        inject_on(world, Fault::Crash, leader.clone(), pause(2_000, 3_000)).await?;
+        for miner in world.miners.iter().filter(|miner| miner.home != leader.site) {
+            let state = miner.state.lock();
+            let (waited, lost) = (state.longest_response, state.lost);
+            note(format_args!("miner {} waited for {waited:?}", miner.home));
+            let is_served = state.last_accepted.is_some_and(|(_, at)| at.elapsed().as_secs() < 1);
+            ensure!(
+                is_served && lost.is_zero() && waited.as_secs() < 1,
+                "P5: {lost:?} of work lost"
+            );
+        }
+        recover(world).await;
+    }
+    Ok(())
+}
+
+/// Guarantee P6: the remaining node accepts nothing, and releases every miner.
+async fn lost_majority(world: &Arc<World>) -> anyhow::Result<()> {
+    let survivor = any(&world.machines());
+    let mut lost = world.machines();
+    lost.retain(|machine| machine.id != survivor.id);
+    lost.iter().for_each(|machine| machine.kill());
+    let since = Instant::now();
+    let is_released = || world.miners.iter().all(|miner| miner.state.lock().site.is_none());
+    world
+        .until("P6: the miners are released", RELEASE_SECONDS, async || is_released().then_some(()))
+        .await;
+    pause(5_000, 5_000).await;
+    ensure!(is_released(), "P6: a node without a quorum has admitted a miner");
+    let accepted = world.miners.iter().filter_map(|miner| miner.state.lock().last_accepted);
+    ensure!(
+        accepted.map(|(_, at)| at).max() < Some(since),
+        "P1: a share was accepted without a quorum"
+    );
+    for machine in lost {
+        machine.start().await?;
+    }
+    recover(world).await;
+    Ok(())
+}
+
+/// A drained node loses its miners and its leadership, also if it is made the leader again.
+async fn drain(world: &Arc<World>) -> anyhow::Result<()> {
+    let drained = world.leader().context("there is no leader")?;
+    let miner = &world.miners[drained.site];
+    let has_left = async || {
+        let is_elsewhere = miner.state.lock().site.is_some_and(|site| site != drained.site);
+        (is_elsewhere && world.leader()?.id != drained.id).then_some(())
+    };
+    let observing = async {
+        world.until("the miner and the leadership move", 5, has_left).await;
+        let forced = async || operator::leader(world)?.transfer(drained.id).await.ok();
+        world.until("the drained node is made the leader", 10, forced).await;
+        miner.return_home();
+        pause(1_000, 1_000).await;
+        world.until("the miner and the leadership stay away", 5, has_left).await;
+    };
+    watch_miners(world);
+    inject_on(world, Fault::Drain, drained.clone(), observing).await?;
+    let lost = world.miners.iter().map(|miner| miner.state.lock().lost).sum::<Duration>();
+    ensure!(lost <= world.setup.share_interval, "the drain has cost {lost:?} of work");
+    recover(world).await;
+    Ok(())
+}
+
+/// A membership change that an old leader has only begun is completed through its successor.
+async fn interrupted_add(world: &Arc<World>) -> anyhow::Result<()> {
+    let old = world.leader().context("there is no leader")?;
+    let raft = operator::leader(world).context("there is no leader")?;
+    let new = Machine::install(world, 0)?;
+    new.start().await?;
+    let (old_id, new_id) = (old.id, new.id);
+    let partition = world
+        .network
+        .cut(move |it| it.is_between_nodes() && it.touches(old_id) && !it.touches(new_id));
+    let result = raft.add_learner(new_id, &new.address()).await;
+    ensure!(result.is_err(), "a leader without a majority has added a node");
+    world
+        .until("another node leads", 10, async || world.leader().filter(|it| it.id != old_id))
+        .await;
+    drop(partition);
+    operator::add_learner(world, &new).await?;
+    operator::promote(world, &[new_id]).await;
+    world.machines.lock().push(new);
+    recover(world).await;
+    let voters = operator::leader(world).context("there is no leader")?.status().voters;
+    ensure!(voters.len() == 4, "the voters are {voters:?}");
+    Ok(())
+}
+
+/// Guarantee P3: the next leader continues from every step.
+async fn payout_crashes(world: &Arc<World>) -> anyhow::Result<()> {
+    for step in PAYOUT_STEPS {
+        let crash = any(&[Fault::CrashInPayout, Fault::CrashInPayout, Fault::PartitionInPayout]);
+        let other = any(&[
+            Fault::TransactionErrors,
+            Fault::TransactionErrors,
+            Fault::Reorganization,
+            Fault::LaggingDaemon,
+        ]);
+        let interrupting =
+            interrupt_payout(world, crash, (step, Duration::from_secs(120)), pause(1_000, 6_000));
+        let (was_reached, ()) =
+            tokio::try_join!(interrupting, inject(world, other, pause(8_000, 12_000)))?;
+        ensure!(was_reached, "P10: the leader did not reach {step}{}", world.describe());
+        recover(world).await;
+    }
+    Ok(())
+}
+
+/// Certificates are renewed, and daily credits and payouts continue, while the nodes restart in turn
+/// and one is lost after half a year.
+async fn calendar(world: &Arc<World>) -> anyhow::Result<()> {
+    for day in (20..=400).step_by(20) {
+        skip_days(world, 20);
+        let is_renewed = async || {
+            let expiries = world.processes().into_iter().filter_map(|it| it.raft.status().peer);
+            (expiries.map(|it| it.certificate_expires_at_ms).min()? > now_ms() + 45 * DAY_MS)
+                .then_some(())
+        };
+        world.until("the certificates are renewed", 10, is_renewed).await;
+        // A node that restarts takes its time from the ledger, which needs an entry of this day.
+        pause(3_000, 3_000).await;
+        if day == 180 {
+            world.machines.lock().pop().context("there is no machine")?.kill();
+        }
+        if day % 80 == 0 {
+            let machines = world.machines();
+            let machine = machines[day / 80 % machines.len()].clone();
+            inject_on(world, Fault::Crash, machine, pause(0, 1_000)).await?;
+            payouts_continue(world).await;
+        }
+    }
+    let last_day = now_ms() / DAY_MS;
+    skip_days(world, 1);
+    let is_credited = async || {
+        let newest = |miner: &str| world.view(|view| view.credits(miner, None, 1))?.pop();
+        world.miners.iter().filter_map(|miner| newest(&miner.address)).find(|it| it.day >= last_day)
+    };
+    world.until("the last day's rebate is credited", 120, is_credited).await;
+    Ok(())
+}
+
+/// The nodes' monotonic clocks would have advanced as well, so their guards see no jump.
+fn skip_days(world: &World, days: u64) {
+    skip_ms(days * DAY_MS);
+    note(format_args!("{days} days pass"));
+    for process in world.processes() {
+        process
+            .clock
+            .guard
+            .get()
+            .unwrap_or_else(|| fail("a node has no clock guard"))
+            .set(now_ms());
+    }
+}

@@ -1,0 +1,74 @@
+//! Fixed seeds of the simulation. A seed always runs the same way, so none fails by chance.
+
+use std::process::Command;
+
+/// Returns whether the run passed, and its event log.
+fn run(arguments: &str) -> (bool, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_raftpool-sim"));
+    let output = command.args(arguments.split(' ')).output().expect("the simulation starts");
+    let log = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+    (output.status.success(), log.into_owned())
+}
+
+#[test]
+fn seed_replays_exactly() {
+    let events = || {
+        let (_, log) = run("--seed=2 --log=info");
+        // Some lines contain the run's directory or a real duration.
+        let lines = log.lines().filter(|it| !it.contains("raftpool-sim-") && !it.contains("CPU"));
+        lines.map(str::to_owned).collect::<Vec<_>>()
+    };
+    let (first, second) = (events(), events());
+    assert!(first.iter().any(|line| line.contains("digest")), "{first:#?}");
+    first.iter().zip(&second).for_each(|(first, second)| assert_eq!(first, second));
+    assert_eq!(first.len(), second.len());
+}
+
+macro_rules! passes {
+    ($($name:ident: $arguments:literal,)*) => {$(
+        #[test]
+        fn $name() {
+            let (has_passed, log) = run($arguments);
+            assert!(has_passed, "{log}");
+            println!("{log}");
+        }
+    )*};
+}
+
+passes! {
+    // Together, these seeds have every kind of fault as their lasting one.
+    guarantees_hold_for_process_faults: "--seed=0 --seeds=7 --jobs=1",
+    guarantees_hold_for_network_faults: "--seed=7 --seeds=6 --jobs=1",
+    guarantees_hold_for_disk_and_clock_faults: "--seed=13 --seeds=4 --jobs=1",
+    guarantees_hold_for_chain_faults: "--seed=17 --seeds=8 --jobs=1",
+    guarantees_hold_for_operator_actions: "--seed=25 --seeds=6 --jobs=1",
+    killing_the_leader_delays_shares_by_less_than_a_second: "--scenario=election",
+    node_without_a_quorum_accepts_nothing_and_releases_its_miners: "--scenario=lost-majority",
+    drained_leader_gives_up_its_miners_and_its_leadership: "--scenario=drain",
+    add_through_a_partitioned_leader_is_completed_by_its_successor: "--scenario=interrupted-add",
+    miners_are_paid_once_whenever_the_leader_fails: "--scenario=payout-crashes",
+    pool_mines_credits_and_pays_for_400_days: "--scenario=calendar",
+}
+
+/// A change to any crate changes what a seed does, so each test searches for its bug.
+macro_rules! finds {
+    ($($name:ident: $arguments:literal => $violation:literal,)*) => {$(
+        #[test]
+        fn $name() {
+            let (_, log) = run(concat!("--seeds=40 --jobs=1 ", $arguments));
+            assert!(log.contains(concat!("FAILED: ", $violation)), "{log}");
+        }
+    )*};
+}
+
+finds! {
+    finds_acknowledgement_before_commit: "--bug=acknowledge-before-commit --fault=partition" => "P1",
+    finds_missing_log_flush: "--bug=no-log-flush --fault=power-failure" => "P1",
+    finds_double_credit: "--bug=no-duplicate-filter --fault=partition" => "P2",
+    finds_send_before_store: "--bug=send-before-store" => "P3",
+    finds_excessive_settlement: "--bug=settle-too-much --fault=transfer" => "P4",
+    finds_missing_wallet_failover: "--bug=no-peer-wallets --fault=dead-wallet" => "P10",
+    finds_node_that_keeps_its_miners: "--bug=keeps-miners --fault=partition" => "P6",
+    finds_admission_while_behind: "--bug=admits-while-behind --fault=absence" => "P6",
+    finds_unnoticed_fork: "--bug=no-peer-daemons --fault=forked-daemon" => "P6",
+}
