@@ -355,14 +355,14 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x10' }
-      - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="e:8080"}', values: '130x10' }
+      - { series: 'raftpool_daemon_height{instance="node-2:9100",daemon="e:8080"}', values: '130x10' }
     alert_rule_test:
       - alertname: DaemonsApart
         eval_time: 6m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
-              summary: 'the heights of the daemons of node-1:9100 differ by 30'
+              summary: 'a daemon of node-1:9100 is 30 heights behind the highest in the pool'
               runbook: ops/runbooks/DaemonsApart.md
   - interval: 1m
     input_series:
@@ -482,6 +482,7 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100",coin="monero"}', values: '0+60x130' }
+      - { series: 'raftpool_coin_unit_atomic{instance="node-1:9100",coin="monero",symbol="XMR"}', values: '1e12x130' }
     alert_rule_test:
       - { alertname: PayoutStuck, eval_time: 119m, exp_alerts: [] }
       - alertname: PayoutStuck
@@ -490,6 +491,19 @@ tests:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: a payout is stalled'
+              runbook: ops/runbooks/PayoutStuck.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '0+60x130' }
+      - { series: 'raftpool_coin_unit_atomic{instance="node-1:9100",symbol="XMR"}', values: '1e12x130' }
+    alert_rule_test:
+      - { alertname: PayoutStuck, eval_time: 119m, exp_alerts: [] }
+      - alertname: PayoutStuck
+        eval_time: 122m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a payout is stalled'
               runbook: ops/runbooks/PayoutStuck.md
   - interval: 1m
     input_series:

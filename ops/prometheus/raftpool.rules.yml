@@ -119,11 +119,11 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: ops/runbooks/DaemonUnhealthy.md
       - alert: DaemonsApart
-        expr: 'max by (coin, instance) (raftpool_daemon_height) - min by (coin, instance) (raftpool_daemon_height) > 20'
+        expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the heights of the daemons of {{ $labels.instance }} differ by {{ $value }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a daemon of {{ $labels.instance }} is {{ $value }} heights behind the highest in the pool'
           runbook: ops/runbooks/DaemonsApart.md
       - alert: NoSharesAccepted
         expr: 'sum by (coin) (raftpool_stratum_workers) > 0 unless max by (coin) (increase(raftpool_shares_accepted_total[10m])) > 0'
@@ -188,9 +188,10 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
           runbook: ops/runbooks/StrayBlocks.md
-      # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases.
+      # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases. As the default
+      # coin, Monero has no `coin` label, so it is recognized by its symbol.
       - alert: PayoutStuck
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or max by (coin) (raftpool_payout_open_age_seconds{coin!="monero"}) > 3600 or max by (coin) (raftpool_payout_open_age_seconds{coin="monero"}) > 7200'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or (max by (coin) (raftpool_payout_open_age_seconds) > 3600 unless on (coin) raftpool_coin_unit_atomic{symbol="XMR"}) or max by (coin) (raftpool_payout_open_age_seconds) > 7200'
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'

@@ -6,6 +6,7 @@
 
 mod abandoned;
 mod blocks;
+mod daemons;
 mod failover;
 mod fees;
 mod funds;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raftpool_api::dto::settings::SettingsSection;
 use raftpool_chain::{Network, PeersNeeded};
+use raftpool_ledger::coin::Coin;
 use raftpool_payout::PayoutConfig;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -32,7 +33,7 @@ use super::text::decode;
 #[serde(deny_unknown_fields)]
 #[schemars(extend("x-aliases" = super::aliases::schema(), "x-coins" = super::coins::schema()))]
 pub struct RawConfig {
-    /// The pool's network and wallet address.
+    /// The pool's default coin, network and wallet address.
     pub pool: PoolSection,
     /// This node's identity, data directory, and drain and shutdown timing.
     pub node: NodeSection,
@@ -41,7 +42,7 @@ pub struct RawConfig {
     /// On-disk storage of the ledger.
     #[serde(default)]
     pub storage: StorageSection,
-    /// The XELIS daemons that this node connects to.
+    /// The daemons that this node connects to.
     pub daemon: DaemonSection,
     /// The wallet that signs payouts. A leader without a wallet uses another node's wallet.
     pub wallet: Option<WalletSection>,
@@ -84,14 +85,21 @@ pub struct RawConfig {
     /// Public information about the pool and this node.
     #[serde(default)]
     pub public: PublicSection,
-    /// Fees, windows and thresholds. They take effect when the cluster is created; apply later
-    /// changes with `raftpool pool apply`.
+    /// Fees, windows and thresholds. They take effect when the cluster is created; change them later
+    /// with `raftpool pool set` or `raftpool pool apply`.
     #[serde(default)]
     pub settings: SettingsSection,
+    /// The full keys of the settings that the file or the environment sets, for all coins.
+    #[serde(skip)]
+    pub written_settings: Vec<String>,
     /// Log format and verbosity.
     #[serde(default)]
     pub log: LogSection,
-    /// The coins other than XELIS, by name.
+    /// The keys that only the default coin has.
+    #[serde(default)]
+    #[schemars(skip)]
+    pub options: toml::Table,
+    /// The other coins, by name.
     #[serde(default)]
     #[schemars(skip)]
     pub coins: BTreeMap<String, CoinSections>,
@@ -101,21 +109,20 @@ pub struct RawConfig {
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PoolSection {
-    /// XELIS network: mainnet, testnet, stagenet or devnet.
-    #[serde(deserialize_with = "network")]
-    #[schemars(with = "String")]
-    pub network: Network,
+    /// The pool's default coin, which the top-level sections configure: xelis or monero. Cannot
+    /// change once the pool is created.
+    #[serde(default = "PoolSection::default_coin")]
+    pub coin: String,
+    /// The coin's network: mainnet, testnet, stagenet, or devnet for XELIS and regtest for Monero.
+    pub network: String,
     /// Address that receives block rewards. Must be the address of the pool's wallet.
     pub address: String,
 }
 
-fn network<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Network, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    forms::name(&text).parse().map_err(|_| {
-        serde::de::Error::custom(format!(
-            "invalid network `{text}`: expected mainnet, testnet, stagenet or devnet"
-        ))
-    })
+impl PoolSection {
+    pub(super) fn default_coin() -> String {
+        Coin::default().name
+    }
 }
 
 /// `[node]`: this node alone.
@@ -181,8 +188,9 @@ pub struct DaemonSection {
     #[serde(default = "DaemonSection::default_template_poll_ms")]
     pub template_poll_ms: u64,
     /// Whether to stop using a daemon that remains without peers, because it may be on a dead
-    /// chain. Enabled by default on mainnet and testnet. Set it to `false` to allow isolated
-    /// daemons.
+    /// chain. Enabled by default on mainnet and testnet. On mainnet, or if set to `true`, a daemon
+    /// whose newest block is over 3 minutes old is not used either. Set it to `false` to allow
+    /// isolated daemons.
     pub peers_needed: Option<bool>,
 }
 
@@ -337,7 +345,7 @@ pub struct LogSection {
 
 impl Default for LogSection {
     fn default() -> Self {
-        Self { format: LogFormat::Text, filter: "info,openraft=warn".into() }
+        Self { format: LogFormat::Text, filter: "info,openraft=error".into() }
     }
 }
 

@@ -35,6 +35,12 @@ pub const PRICE_SOURCE_FAULT: &str = "price_source";
 /// The fault of a node that has withdrawn a coin's jobs, because work on them would be wasted.
 pub const JOBS_FAULT: &str = "jobs_stopped";
 
+/// The fault of a node that cannot reach the leader or, if it was the leader, a majority.
+pub const CUT_OFF_FAULT: &str = "cut_off";
+
+/// Fault kind for a voter that lacks log entries and is not storing them.
+pub const STALLED_FAULT: &str = "not_replicating";
+
 /// The fault of a node that overrides a test setting for a coin on mainnet.
 pub const TEST_MODE_FAULT: &str = "test_mode";
 
@@ -102,6 +108,9 @@ pub fn findings(
 ) -> Vec<HealthFinding> {
     let mut found = FindingCollector::default();
     found.check_cluster(cluster);
+    let reports = cluster.nodes.iter().filter_map(|node| node.vitals.as_ref());
+    let daemons = reports.flat_map(|report| &report.daemons);
+    found.daemon_height_max = daemons.filter_map(|daemon| daemon.height).max().unwrap_or(0);
     found.check_price(cluster);
     if let Some(reason) = payouts_paused_reason {
         found.add(Alert::PayoutsPaused, format!("payouts are paused: {reason}"));
@@ -129,6 +138,8 @@ struct FindingCollector {
     all: Vec<HealthFinding>,
     /// The node that is being checked.
     node_id: Option<u64>,
+    /// The greatest height among the daemons of all nodes.
+    daemon_height_max: u64,
 }
 
 impl FindingCollector {
@@ -137,10 +148,18 @@ impl FindingCollector {
         let voters = nodes().filter(|node| node.is_voter);
         let (all, reachable) =
             (voters.clone().count(), voters.filter(|node| node.reachable).count());
+        let faults = nodes().filter_map(|node| node.vitals.as_ref()).flat_map(|it| &it.faults);
+        let replicating =
+            reachable.saturating_sub(faults.filter(|fault| fault.kind == STALLED_FAULT).count());
         // A node keeps reporting its last leader until it learns of a new one.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
-        if reachable <= all / 2 {
+        if !cluster.is_member {
+            self.add(Alert::InsufficientMembers, "this node is waiting to be added to a cluster");
+        } else if reachable <= all / 2 {
             let summary = format!("only {reachable} of {all} voters are reachable");
+            self.add(Alert::InsufficientMembers, summary);
+        } else if replicating <= all / 2 {
+            let summary = format!("only {replicating} of {all} voters are replicating the log");
             self.add(Alert::InsufficientMembers, summary);
         } else if leader.is_none_or(|leader| leader.role != Role::Leader) {
             self.add(Alert::NoLeader, "no leader is known");
@@ -229,10 +248,13 @@ impl FindingCollector {
             let summary = format!("daemon {name} is not in use: {problem}");
             self.add_keyed(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
         }
-        let heights = || daemons.iter().filter_map(|daemon| daemon.height);
-        let apart = heights().max().unwrap_or(0) - heights().min().unwrap_or(0);
+        let lowest = daemons.iter().filter_map(|daemon| daemon.height).min();
+        let apart = lowest.map_or(0, |height| self.daemon_height_max.saturating_sub(height));
         if apart > DAEMONS_APART_HEIGHTS_MAX {
-            self.add(Alert::DaemonsApart, format!("daemon heights differ by {apart}"));
+            self.add(
+                Alert::DaemonsApart,
+                format!("a daemon is {apart} heights behind the pool's highest"),
+            );
         }
     }
 

@@ -56,6 +56,9 @@ pub struct Info {
     pub difficulty: Difficulty,
     /// Whether the daemon considers itself fully synchronized.
     pub is_synchronized: bool,
+    /// Whether the daemon is downloading blocks. Once `is_synchronized` is true, it stays true
+    /// however far the daemon falls behind.
+    pub is_downloading: bool,
     /// The number of peers. `None` with `--restricted-rpc`, which hides it.
     pub peers: Option<u64>,
     /// The daemon's version. Empty with `--restricted-rpc`.
@@ -69,6 +72,8 @@ struct RawInfo {
     top_block_hash: Hash,
     wide_difficulty: Difficulty,
     synchronized: bool,
+    #[serde(default)]
+    busy_syncing: bool,
     incoming_connections_count: u64,
     outgoing_connections_count: u64,
     #[serde(default)]
@@ -88,6 +93,11 @@ impl Daemon {
         self.rpc.transport.name()
     }
 
+    /// Returns the ID of the node that lends this daemon, or `None` if it is this node's own.
+    pub(crate) fn lender(&self) -> Option<u64> {
+        self.rpc.transport.lender()
+    }
+
     /// Returns the daemon's status. Also succeeds while the daemon is not synchronized.
     pub async fn info(&self) -> Result<Info, ChainError> {
         const METHOD: &str = "get_info";
@@ -100,6 +110,7 @@ impl Daemon {
             tip_hash: raw.top_block_hash,
             difficulty: raw.wide_difficulty,
             is_synchronized: raw.synchronized,
+            is_downloading: raw.busy_syncing,
             peers: (!raw.restricted).then_some(incoming.saturating_add(outgoing)),
             version: crate::error::excerpt(&raw.version),
         })

@@ -2,6 +2,7 @@
 
 mod broadcast;
 mod health;
+mod tip;
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
@@ -9,6 +10,8 @@ pub use broadcast::{Broadcast, Outcome};
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
+pub use tip::TIP_AGE_MAX;
+use tip::Tip;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
@@ -19,6 +22,8 @@ use crate::{Block, ChainError, Daemon, Failure, Hash, Network};
 #[derive(Clone)]
 pub struct DaemonSet {
     network: Network,
+    /// The clock against which blocks are dated, if their age is checked.
+    now_ms: Option<fn() -> u64>,
     members: Arc<watch::Sender<Vec<MemberStatus>>>,
 }
 
@@ -26,9 +31,16 @@ impl DaemonSet {
     /// Creates a set. No member is healthy until it has been polled.
     pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
         let members = Arc::new(watch::Sender::new(Vec::new()));
-        let set = Self { network, members };
+        let set = Self { network, now_ms: None, members };
         set.set_members(daemons);
         set
+    }
+
+    /// Treats a mainnet daemon as stuck if its newest block is older than [`TIP_AGE_MAX`]. On
+    /// other networks the pool may be the only miner, and releasing its miners would halt the chain.
+    #[must_use]
+    pub fn with_clock(self, now_ms: fn() -> u64) -> Self {
+        Self { now_ms: (self.network == Network::Mainnet).then_some(now_ms), ..self }
     }
 
     /// Replaces the members. A member whose name is unchanged keeps its health. Of duplicate names,
@@ -42,11 +54,12 @@ impl DaemonSet {
                     members.push(MemberStatus {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
+                        tip: known.and_then(|old| old.tip),
                         daemon,
                     });
                 }
             }
-            health::mark_lagging(members);
+            health::compare_heights(members);
         });
     }
 
@@ -60,14 +73,19 @@ impl DaemonSet {
         self.members.subscribe()
     }
 
-    /// Returns the healthy members, sorted by highest tip and then by preference.
+    /// Returns the healthy members, sorted by highest confirmed tip and then by preference. Members
+    /// whose tip is not confirmed come last.
     pub fn healthy(&self) -> Vec<(Daemon, Info)> {
-        let members = self.statuses().into_iter();
+        let members = self.statuses();
+        let confirmed = health::confirmed_height(&members).unwrap_or(0);
         let mut healthy: Vec<_> = members
+            .into_iter()
             .filter(|member| member.health == Health::Healthy)
             .filter_map(|member| Some((member.daemon, member.info?)))
             .collect();
-        healthy.sort_by_key(|(_, info)| std::cmp::Reverse(info.tip_height));
+        healthy.sort_by_key(|(_, info)| {
+            (info.tip_height > confirmed, std::cmp::Reverse(info.tip_height))
+        });
         healthy
     }
 
@@ -116,7 +134,7 @@ impl DaemonSet {
     /// Polls every member once.
     pub async fn poll(&self) {
         let members = self.statuses().into_iter();
-        join_all(members.map(|member| self.poll_member(member.daemon))).await;
+        join_all(members.map(|member| self.poll_member(member))).await;
     }
 
     /// Polls every member at `interval` until the future is dropped. A slow member does not delay
@@ -130,7 +148,7 @@ impl DaemonSet {
                 _ = ticks.tick() => {
                     for member in self.statuses() {
                         if pending.insert(member.daemon.name().to_owned()) {
-                            polls.push(self.poll_member(member.daemon));
+                            polls.push(self.poll_member(member));
                         }
                     }
                 }
@@ -142,16 +160,21 @@ impl DaemonSet {
     }
 
     /// Polls one member, updates its status, and returns its name.
-    async fn poll_member(&self, daemon: Daemon) -> String {
+    async fn poll_member(&self, member: MemberStatus) -> String {
+        let MemberStatus { daemon, mut tip, .. } = member;
         let (name, result) = (daemon.name(), daemon.info().await);
+        if let (Ok(info), Some(now_ms)) = (&result, self.now_ms) {
+            tip = Some(Tip::observe(tip, &daemon, info, now_ms).await);
+        }
         self.members.send_if_modified(|members| {
             let before = summary(members);
             let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
                 return false;
             };
-            member.health = Health::from_poll(&result, self.network);
+            member.health = Health::from_poll(&result, tip, self.network);
+            member.tip = tip;
             member.info = result.ok();
-            health::mark_lagging(members);
+            health::compare_heights(members);
             for (member, (old, _)) in members.iter().zip(&before) {
                 member.log_change_from(old);
             }

@@ -7,6 +7,7 @@ mod http;
 mod payments;
 mod real;
 mod templates;
+mod tips;
 
 use std::{collections::VecDeque, sync::Arc};
 

@@ -18,6 +18,12 @@ pub trait Transport: Send + Sync + 'static {
     /// no credentials and identifies a member of a [`crate::DaemonSet`].
     fn name(&self) -> &str;
 
+    /// Returns the ID of the node through which requests go, or `None` for this node's own daemon
+    /// or wallet.
+    fn lender(&self) -> Option<u64> {
+        None
+    }
+
     /// Posts a JSON body to a path such as `/json_rpc` and returns the response body.
     ///
     /// Implementations must finish within a timeout, return at most [`RESPONSE_BYTES_MAX`] bytes,

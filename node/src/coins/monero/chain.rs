@@ -59,7 +59,7 @@ impl MoneroChain {
         let (network, own) = (config::network_of(&config)?, config::daemons(&config)?);
         let wallet = config::wallet(&config, config.wallet_password.clone())?;
         let wallet = wallet.map(LocalWallet::new);
-        let daemons = DaemonSet::new(network, own.clone());
+        let daemons = DaemonSet::new(network, own.clone()).with_clock(now_ms);
         let interval = Duration::from_millis(config.sections.daemon.template_poll_ms);
         let (mut tasks, polled) = (JoinSet::new(), daemons.clone());
         tasks.spawn(async move { polled.run(interval).await });
@@ -101,6 +101,7 @@ impl MoneroChain {
             clock: Arc::new(SystemClock),
             registry: deps.registry,
             identity: deps.identity,
+            availability: deps.availability,
         };
         let monero = MoneroDeps {
             daemons: self.daemons.clone(),
@@ -153,7 +154,7 @@ impl Chain for MoneroChain {
             pool_address: self.pool_address.clone(),
             cluster: deps.cluster.clone(),
             wallet: self.wallet.clone(),
-            peers: (!deps.hides_peer_wallets).then_some(peers),
+            peers: Some(peers),
             view_key: None,
             fee_priority: self.fee_priority,
         };

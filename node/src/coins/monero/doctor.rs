@@ -9,6 +9,8 @@ use raftpool_monero_payout::signing_blocker;
 use super::config;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::{Finding, error_chain};
+use crate::formatting::{ago, pluralize};
+use crate::system::now_ms;
 
 /// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
@@ -51,7 +53,7 @@ pub(super) async fn diagnose(config: &CoinConfig) -> Vec<Finding> {
 
 fn daemons_and_address(config: &CoinConfig) -> Result<(DaemonSet, Address), ConfigError> {
     let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?);
-    Ok((daemons, config::pool_address_of(config)?))
+    Ok((daemons.with_clock(now_ms), config::pool_address_of(config)?))
 }
 
 fn unreadable_config(subject: &str, error: ConfigError) -> Finding {
@@ -68,10 +70,17 @@ async fn check_healthy_daemon(daemon: &Daemon, info: &Info, address: &Address) -
         };
         return Finding::problem("daemon", error.to_string(), advice);
     }
-    let summary = format!("{}: height {}", daemon.name(), info.tip_height);
+    let mined = match daemon.tip().await {
+        Ok(tip) => ago(tip.timestamp.saturating_mul(1_000), now_ms()),
+        Err(error) => {
+            return Finding::problem("daemon", error.to_string(), "check the daemon's log");
+        }
+    };
+    let summary = format!("{}: height {}, mined {mined}", daemon.name(), info.tip_height);
     match info.peers {
         Some(peers) => {
-            let summary = format!("{summary}, version {}, {peers} peers", info.version);
+            let peers = pluralize(peers, "peer");
+            let summary = format!("{summary}, version {}, {peers}", info.version);
             Finding::fine("daemon", summary)
         }
         None => Finding::warning(
@@ -88,6 +97,7 @@ fn unhealthy_daemon(member: &MemberStatus) -> Finding {
         Health::NotSynchronized | Health::Lagging(_) => {
             "wait for the daemon to sync, or check its log"
         }
+        Health::Stuck(_) => "see ops/runbooks/DaemonUnhealthy.md",
         Health::NoPeers => "upgrade the daemon if the network has forked, or let it reach peers",
         _ => {
             "start the daemon, or correct `urls`; `daemon_username` and `daemon_password_file` in \

@@ -95,8 +95,10 @@ pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<
     loop {
         let nodes = peers.other_members().into_iter();
         let borrowed = join_all(nodes.map(|node_id| daemons_of(peers.clone(), node_id))).await;
+        // Take turns, so that one node's daemons cannot crowd out a second opinion.
+        let turn = |rank: usize| borrowed.iter().filter_map(move |daemons| daemons.get(rank));
         let mut members = own.clone();
-        members.extend(borrowed.into_iter().flatten().take(BORROWED_MAX));
+        members.extend((0..BORROWED_MAX).flat_map(turn).take(BORROWED_MAX).cloned());
         let before = set.statuses();
         let names = before.iter().map(|member| member.daemon.name());
         if !names.eq(members.iter().map(Daemon::name)) {
@@ -153,6 +155,10 @@ impl PeerDaemon {
 impl Transport for PeerDaemon {
     fn name(&self) -> &str {
         &self.name
+    }
+
+    fn lender(&self) -> Option<u64> {
+        Some(self.node_id)
     }
 
     fn post<'a>(

@@ -1,7 +1,7 @@
 //! Gives every node access to the daemons of all nodes.
 //!
 //! [`ClusterDaemons`] acts as a single daemon. It reads from this node's own daemons, and from
-//! another node's if none of them responds. Blocks and transactions are sent to the daemons of all
+//! another node's if none of them is healthy. Blocks and transactions are sent to the daemons of all
 //! nodes concurrently. [`DaemonServer`] is the serving side. It uses only this node's own daemons,
 //! so that no request is forwarded twice.
 //!

@@ -4,14 +4,14 @@
 use std::time::Duration;
 
 use raftpool_chain::{
-    Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, Wallet, WalletClient,
-    without_credentials,
+    Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, PeersNeeded,
+    TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
 };
 
 use super::network_of;
 use crate::config::{CoinConfig, WalletSection};
 use crate::doctor::{Finding, error_chain};
-use crate::formatting::duration;
+use crate::formatting::{duration, pluralize};
 use crate::system::now_ms;
 
 /// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
@@ -96,7 +96,11 @@ async fn check_daemon(
     let info = client.info().await?;
     let status = client.sync_status().await?;
     let (version, topoheight) = (&info.version, status.our_topoheight);
-    let summary = format!("{url}: {version}, topoheight {topoheight}, {} peers", status.peers);
+    let peers = pluralize(status.peers, "peer");
+    let summary = format!("{url}: {version}, topoheight {topoheight}, {peers}");
+    let newest = client.block(info.top_block_hash).await?;
+    let tip = newest.map(|block| Tip { block_ms: block.timestamp_ms, topoheight });
+    let age_ms = tip.map_or(0, |tip| now_ms().saturating_sub(tip.block_ms));
     let behind = status.best_topoheight.map_or(0, |best| best.saturating_sub(topoheight));
     let peers_needed = config.sections.daemon.peers_needed(network);
     let mut findings = vec![if behind > BEHIND_MAX {
@@ -107,6 +111,9 @@ async fn check_daemon(
                       2125), or set daemon.peers_needed = false if it is meant to run without \
                       peers";
         Finding::problem("daemon", format!("{summary}: it may be on a dead chain"), advice)
+    } else if peers_needed == PeersNeeded::Always && Duration::from_millis(age_ms) > TIP_AGE_MAX {
+        let summary = format!("{summary}: it is stuck, with a block {} old", duration(age_ms));
+        Finding::problem("daemon", summary, "see ops/runbooks/DaemonUnhealthy.md")
     } else if let Some(pruned) = info.pruned_topoheight {
         let summary = format!("{summary}, pruned up to {pruned}");
         let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
@@ -119,8 +126,6 @@ async fn check_daemon(
         let advice = "enable the daemon's getwork server, and wait for the daemon to sync";
         findings.push(Finding::problem("daemon", summary, advice));
     }
-    let newest = client.block(info.top_block_hash).await?;
-    let tip = newest.map(|block| Tip { block_ms: block.timestamp_ms, topoheight });
     Ok((findings, tip))
 }
 

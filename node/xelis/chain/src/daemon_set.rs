@@ -26,10 +26,12 @@ use crate::{
 
 mod health;
 mod peers;
+mod tip;
 
 use health::HealthTracker;
 pub use health::{DaemonHealth, HealthSettings};
 pub use peers::PeersNeeded;
+pub use tip::TIP_AGE_MAX;
 
 /// Number of templates whose source is remembered, far more than are mined on at once.
 const SOURCES_MAX: usize = 64;
@@ -85,6 +87,12 @@ impl DaemonSet {
     /// Returns the last observed health of each daemon, in configured order.
     pub fn health(&self) -> Vec<DaemonHealth> {
         self.board.health()
+    }
+
+    /// Replaces the tips of the other nodes, one for each node. From its next check, a daemon that
+    /// two of them contradict is unhealthy.
+    pub fn set_other_tips(&self, tips: Vec<ChainInfo>) {
+        *self.board.other_tips.lock() = tips;
     }
 
     /// Returns the currently healthy daemons in configured order, for decisions that need

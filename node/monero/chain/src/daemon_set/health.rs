@@ -1,10 +1,11 @@
 //! Daemon health: whether a daemon's view of the chain is usable.
 
-use std::{fmt, mem::discriminant};
+use std::{collections::BTreeMap, fmt, mem::discriminant};
 
+use super::tip::{TIP_AGE_MAX, Tip};
 use crate::{ChainError, Daemon, Network, daemon::Info};
 
-/// Maximum number of blocks that a daemon may be behind another member without counting as lagging.
+/// Maximum number of blocks that a daemon may be behind the others without counting as lagging.
 pub const LAG_BLOCKS_MAX: u64 = 2;
 
 /// The result of a daemon's last poll.
@@ -21,8 +22,12 @@ pub enum Health {
     NotSynchronized,
     /// The daemon can neither receive nor relay blocks.
     NoPeers,
-    /// The daemon is the given number of blocks behind another member.
+    /// The daemon's newest block is the given number of minutes old.
+    Stuck(u64),
+    /// The daemon is the given number of blocks behind the others.
     Lagging(u64),
+    /// Another node's daemon is the given number of blocks ahead, and no second node confirms it.
+    Unconfirmed(u64),
 }
 
 /// A member of a [`crate::DaemonSet`].
@@ -32,16 +37,24 @@ pub struct MemberStatus {
     pub health: Health,
     /// The response to the last poll.
     pub info: Option<Info>,
+    /// `None` unless the set checks the age of blocks.
+    pub(super) tip: Option<Tip>,
 }
 
 impl Health {
     /// Evaluates a poll result without considering the other members.
-    pub(super) fn from_poll(poll: &Result<Info, ChainError>, network: Network) -> Self {
+    pub(super) fn from_poll(
+        poll: &Result<Info, ChainError>,
+        tip: Option<Tip>,
+        network: Network,
+    ) -> Self {
+        let age = tip.map(Tip::age).unwrap_or_default();
         match poll {
             Err(error) => Self::Unreachable(error.clone()),
             Ok(info) if info.network != network => Self::WrongNetwork(info.network),
             Ok(info) if !info.is_synchronized => Self::NotSynchronized,
             Ok(info) if info.peers == Some(0) && network != Network::Regtest => Self::NoPeers,
+            Ok(_) if age > TIP_AGE_MAX => Self::Stuck(age.as_secs() / 60),
             Ok(_) => Self::Healthy,
         }
     }
@@ -58,6 +71,12 @@ impl fmt::Display for Health {
             Self::NotSynchronized => f.write_str("is not synchronized"),
             Self::NoPeers => f.write_str("has no peers"),
             Self::Lagging(blocks) => write!(f, "is {blocks} blocks behind"),
+            Self::Stuck(minutes) => {
+                write!(f, "is stuck: its newest block is {minutes} minutes old")
+            }
+            Self::Unconfirmed(blocks) => {
+                write!(f, "is {blocks} blocks ahead, which no other node confirms")
+            }
         }
     }
 }
@@ -72,21 +91,42 @@ impl MemberStatus {
         }
     }
 
-    /// Returns the tip's height if the daemon is healthy or only lagging.
+    /// Returns the tip's height if the daemon is healthy, apart from that height.
     fn comparable_height(&self) -> Option<u64> {
-        let is_sound = matches!(self.health, Health::Healthy | Health::Lagging(_));
+        let is_sound =
+            matches!(self.health, Health::Healthy | Health::Lagging(_) | Health::Unconfirmed(_));
         self.info.as_ref().filter(|_| is_sound).map(|info| info.tip_height)
     }
 }
 
-/// Marks otherwise healthy members as lagging or healthy, relative to the highest tip among them.
-pub(super) fn mark_lagging(members: &mut [MemberStatus]) {
-    let highest = members.iter().filter_map(MemberStatus::comparable_height).max();
+/// Returns the height that the chain is known to have reached: that of the node's best own daemon,
+/// or a greater one that two other nodes report, because one alone may be lying. Without a sound
+/// daemon of its own, the node has to believe the highest.
+pub(super) fn confirmed_height(members: &[MemberStatus]) -> Option<u64> {
+    let mut by_lender = BTreeMap::new();
     for member in members {
-        if let (Some(highest), Some(height)) = (highest, member.comparable_height()) {
-            member.health = match highest - height {
+        let highest = by_lender.entry(member.daemon.lender()).or_insert(None);
+        *highest = member.comparable_height().max(*highest);
+    }
+    let own = by_lender.remove(&None).flatten();
+    let mut borrowed: Vec<u64> = by_lender.into_values().flatten().collect();
+    borrowed.sort_unstable();
+    let highest = borrowed.pop();
+    match own {
+        Some(_) => own.max(borrowed.pop()),
+        None => highest,
+    }
+}
+
+/// Compares the otherwise healthy members with the confirmed height.
+pub(super) fn compare_heights(members: &mut [MemberStatus]) {
+    let confirmed = confirmed_height(members);
+    for member in members {
+        if let (Some(confirmed), Some(height)) = (confirmed, member.comparable_height()) {
+            member.health = match confirmed.abs_diff(height) {
                 0..=LAG_BLOCKS_MAX => Health::Healthy,
-                blocks => Health::Lagging(blocks),
+                blocks if height < confirmed => Health::Lagging(blocks),
+                blocks => Health::Unconfirmed(blocks),
             };
         }
     }

@@ -44,7 +44,7 @@ impl ClusterDaemons {
     pub fn start(local: Arc<DaemonSet>, peers: Arc<dyn PeerRpc>, network: Network) -> Arc<Self> {
         let remotes = RemoteDaemons::new(peers, network);
         let mut probing = JoinSet::new();
-        probing.spawn(remotes.clone().probe());
+        probing.spawn(remotes.clone().probe(local.clone()));
         Arc::new(Self {
             local,
             remotes,

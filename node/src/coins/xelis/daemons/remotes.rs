@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{ChainReader, Network};
+use raftpool_chain::{ChainReader, DaemonSet, Network};
 use tokio::task::JoinSet;
 use tokio::time::{self, MissedTickBehavior};
 
@@ -47,8 +47,9 @@ impl RemoteDaemons {
         self.health.prefer(node_id);
     }
 
-    /// Probes every member periodically. Each call records its own result in the health state.
-    pub(super) async fn probe(self) {
+    /// Probes every member periodically, and passes their tips to `local` for comparison. Each call
+    /// records its own result in the health state.
+    pub(super) async fn probe(self, local: Arc<DaemonSet>) {
         let mut ticks = time::interval(PROBE_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -60,7 +61,11 @@ impl RemoteDaemons {
                 let daemon = self.daemon(node_id);
                 probes.spawn(async move { daemon.info().await });
             }
-            while probes.join_next().await.is_some() {}
+            let mut tips = Vec::new();
+            while let Some(probed) = probes.join_next().await {
+                tips.extend(probed.ok().and_then(Result::ok));
+            }
+            local.set_other_tips(tips);
         }
     }
 }

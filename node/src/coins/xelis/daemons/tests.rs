@@ -6,3 +6,4 @@ mod fakes;
 mod fixture;
 mod server;
 mod submissions;
+mod tips;

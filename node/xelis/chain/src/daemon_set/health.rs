@@ -2,26 +2,35 @@
 
 use std::{sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tokio::{sync::watch, time};
 use tracing::{info, warn};
 
 use super::peers::{PeerMonitor, PeersNeeded};
-use crate::{daemon::Daemon, error::ChainError, network::Network};
+use super::tip::{self, TipMonitor};
+use crate::{
+    daemon::{ChainInfo, Daemon},
+    error::ChainError,
+    network::Network,
+};
 
 /// Limits of the health checks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub struct HealthSettings {
     /// Time between two checks of a daemon.
     pub interval: Duration,
     /// Timeout of one check.
     pub deadline: Duration,
-    /// Maximum number of topoheights by which a daemon may lag the best daemon of the set, or its
-    /// own peers.
+    /// Maximum number of topoheights by which a daemon may lag the best daemon of the set, its own
+    /// peers, or the other nodes' daemons.
     pub behind_max: u64,
     /// Whether a daemon without peers is considered isolated.
     pub peers_needed: PeersNeeded,
     /// How long a daemon may be without the required peers.
     pub isolation_grace: Duration,
+    /// The clock against which a daemon's newest block is dated, if peers are always needed.
+    /// Elsewhere the pool may be the only miner, and releasing its miners would halt the chain.
+    pub now_ms: Option<fn() -> u64>,
 }
 
 impl Default for HealthSettings {
@@ -35,6 +44,7 @@ impl Default for HealthSettings {
             peers_needed: PeersNeeded::Never,
             // Peers come and go, and a restarted daemon needs a moment to find some.
             isolation_grace: Duration::from_secs(30),
+            now_ms: None,
         }
     }
 }
@@ -69,6 +79,8 @@ enum Observation {
         peers_topoheight: Option<u64>,
         /// Whether the daemon has been without the required peers for too long.
         is_isolated: bool,
+        /// Why the clock or the other nodes contradict the daemon's newest block.
+        tip_problem: Option<String>,
     },
     OnWrongNetwork {
         problem: String,
@@ -83,12 +95,14 @@ pub(super) struct HealthTracker {
     names: Vec<String>,
     behind_max: u64,
     observations: watch::Sender<Vec<Observation>>,
+    /// The latest tip of each other node that responds.
+    pub(super) other_tips: Mutex<Vec<ChainInfo>>,
 }
 
 impl HealthTracker {
     pub(super) fn new(names: Vec<String>, behind_max: u64) -> Self {
         let observations = watch::Sender::new(vec![Observation::Unchecked; names.len()]);
-        Self { names, behind_max, observations }
+        Self { names, behind_max, observations, other_tips: Mutex::default() }
     }
 
     /// Waits for the first round of checks, which is bounded by the check deadline.
@@ -188,7 +202,7 @@ impl Observation {
 /// Returns each daemon's problem, or `None` if it is healthy.
 fn evaluate(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
     let topoheights = observations.iter().filter_map(|observation| match observation {
-        Observation::Responding { topoheight, .. } => Some(*topoheight),
+        Observation::Responding { topoheight, tip_problem: None, .. } => Some(*topoheight),
         _ => None,
     });
     let best = topoheights.max().unwrap_or(0);
@@ -197,9 +211,13 @@ fn evaluate(observations: &[Observation], behind_max: u64) -> Vec<Option<String>
         Observation::OnWrongNetwork { problem } | Observation::Failing { problem } => {
             Some(problem.clone())
         }
-        Observation::Responding { topoheight, .. } if best - topoheight > behind_max => Some(
-            format!("it is at topoheight {topoheight}, but another configured daemon is at {best}"),
-        ),
+        Observation::Responding { topoheight, .. }
+            if best.saturating_sub(*topoheight) > behind_max =>
+        {
+            Some(format!(
+                "it is at topoheight {topoheight}, but another configured daemon is at {best}"
+            ))
+        }
         Observation::Responding { topoheight, peers_topoheight: Some(peers), .. }
             if peers.saturating_sub(*topoheight) > behind_max =>
         {
@@ -211,7 +229,7 @@ fn evaluate(observations: &[Observation], behind_max: u64) -> Vec<Option<String>
             "it has no peers: it may be isolated, or running an outdated version on a dead chain"
                 .to_owned(),
         ),
-        Observation::Responding { .. } => None,
+        Observation::Responding { tip_problem, .. } => tip_problem.clone(),
     };
     observations.iter().map(problem).collect()
 }
@@ -225,8 +243,10 @@ pub(super) async fn watch(
     settings: HealthSettings,
 ) {
     let mut peer_monitor = PeerMonitor::new(settings.peers_needed, settings.isolation_grace);
+    let clock = settings.now_ms.filter(|_| settings.peers_needed == PeersNeeded::Always);
+    let mut tip_monitor = clock.map(TipMonitor::new);
     loop {
-        let checking = check(&*daemon, network, &mut peer_monitor);
+        let checking = check(&board, &*daemon, network, &mut peer_monitor, tip_monitor.as_mut());
         let observation = match time::timeout(settings.deadline, checking).await {
             Ok(Ok(observation)) => observation,
             Ok(Err(error)) => Observation::from_error(&error),
@@ -243,10 +263,13 @@ pub(super) async fn watch(
 }
 
 async fn check(
+    board: &HealthTracker,
     daemon: &dyn Daemon,
     network: Network,
     peer_monitor: &mut PeerMonitor,
+    tip_monitor: Option<&mut TipMonitor>,
 ) -> Result<Observation, ChainError> {
+    let other_tips = board.other_tips.lock().clone();
     let info = daemon.info().await?;
     if info.network != network {
         return Err(ChainError::WrongNetwork {
@@ -262,6 +285,11 @@ async fn check(
         Err(ChainError::Rpc { .. }) => (None, false),
         Err(error) => return Err(error),
     };
+    let stuck = match tip_monitor {
+        Some(monitor) => monitor.check(daemon, info.top_block_hash).await,
+        None => None,
+    };
+    let tip_problem = tip::compare(daemon, &info, &other_tips, board.behind_max).await.or(stuck);
     let (height, topoheight) = (info.height, info.topoheight);
-    Ok(Observation::Responding { height, topoheight, peers_topoheight, is_isolated })
+    Ok(Observation::Responding { height, topoheight, peers_topoheight, is_isolated, tip_problem })
 }

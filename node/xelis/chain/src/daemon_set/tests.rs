@@ -23,6 +23,7 @@ const QUICK: HealthSettings = HealthSettings {
     behind_max: 8,
     peers_needed: PeersNeeded::Never,
     isolation_grace: Duration::ZERO,
+    now_ms: None,
 };
 /// Settings that check only once within a test.
 const ONCE: HealthSettings = HealthSettings { interval: DEADLINE, ..QUICK };

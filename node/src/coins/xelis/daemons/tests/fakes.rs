@@ -105,6 +105,10 @@ pub(super) fn lost(method: &'static str) -> ChainError {
 #[derive(Clone)]
 pub(super) struct DaemonState {
     pub(super) height: u64,
+    /// Replaces the difficulty of [`info`].
+    pub(super) difficulty: Option<Difficulty>,
+    /// Replaces the newest block of [`info`].
+    pub(super) top_block_hash: Option<Hash>,
     /// Every call fails with an unambiguous error.
     pub(super) is_off: bool,
     /// Whether lookups of blocks and transactions find them.
@@ -131,6 +135,8 @@ impl FakeDaemon {
         Arc::new(Self {
             state: Mutex::new(DaemonState {
                 height,
+                difficulty: None,
+                top_block_hash: None,
                 is_off: false,
                 has_data: true,
                 block_response: Some(SubmitBlockResponse::Accepted),
@@ -186,7 +192,14 @@ impl ChainReader for FakeDaemon {
     }
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
-        self.call("info", |state| Ok(info(state.height)))
+        self.call("info", |state| {
+            let usual = info(state.height);
+            Ok(ChainInfo {
+                difficulty: state.difficulty.unwrap_or(usual.difficulty),
+                top_block_hash: state.top_block_hash.unwrap_or(usual.top_block_hash),
+                ..usual
+            })
+        })
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {

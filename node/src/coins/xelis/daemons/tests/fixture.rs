@@ -40,7 +40,7 @@ pub(super) enum Link {
 
 pub(super) struct DaemonFixture {
     pub(super) daemons: BTreeMap<u64, Arc<FakeDaemon>>,
-    sets: BTreeMap<u64, Arc<DaemonSet>>,
+    pub(super) sets: BTreeMap<u64, Arc<DaemonSet>>,
     pub(super) servers: BTreeMap<u64, DaemonServer>,
     /// The IDs of the cluster's members.
     pub(super) members: Mutex<Vec<u64>>,
@@ -61,8 +61,12 @@ impl DaemonFixture {
         let ids = 1..=nodes;
         let daemons: BTreeMap<u64, Arc<FakeDaemon>> =
             ids.clone().map(|id| (id, FakeDaemon::new(100 * id))).collect();
-        let settings =
-            HealthSettings { interval: Duration::from_millis(100), ..HealthSettings::default() };
+        let settings = HealthSettings {
+            interval: Duration::from_millis(100),
+            // The heights identify the nodes, and must not count as lag.
+            behind_max: 1_000,
+            ..HealthSettings::default()
+        };
         let sets: BTreeMap<u64, Arc<DaemonSet>> = daemons
             .iter()
             .map(|(id, daemon)| {
