@@ -6,6 +6,7 @@
 //! bucket need no locks.
 
 mod download;
+mod lost_ledger;
 #[cfg(test)]
 mod tests;
 mod upload;
@@ -16,12 +17,13 @@ use anyhow::{Context, ensure};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::{Object, Storage, is_key};
-use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks};
+use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks, Identity};
 use serde::{Deserialize, Serialize};
 
 use crate::config::Config;
 
 pub(crate) use download::{download, list_remote};
+pub(crate) use lost_ledger::{LostLedger, find_lost_ledger};
 pub(crate) use upload::Upload;
 
 const INDEX_VERSION: u32 = 1;
@@ -116,6 +118,11 @@ impl Index {
         ensure!(are_names_valid, "a file name leads out of the backup");
         Ok(index)
     }
+}
+
+/// Returns the `OWNER` part of a node's keys.
+fn owner_name(identity: Identity) -> String {
+    format!("{}-node-{}", hex::encode(identity.cluster_id), identity.node_id)
 }
 
 /// Returns the key that identifies one version of a listed object in [`Checks`].

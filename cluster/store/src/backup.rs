@@ -38,9 +38,10 @@ pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
 pub use self::restore::{Bootstrap, bootstrap_new_cluster, restore_backup};
 pub use self::restore_attachments::SkippedFile;
-use crate::database::{family, open_checkpoint};
+use crate::database::{family, open_checkpoint, peek_checkpoint};
 use crate::error::StoreError;
 use crate::files;
+use crate::header::Identity;
 use crate::snapshot::MANIFEST_NAME;
 use crate::state::{StateCore, StateStore, StateView};
 
@@ -135,7 +136,7 @@ impl StateStore {
         catalog::restrict_permissions(&request.directory, node)?;
         let path = create(core, request, progress)?;
         let kept_max = request.kept_max.max(1);
-        catalog::prune(&request.directory, node, kept_max, &request.attachments)?;
+        catalog::prune(&request.directory, core.options.identity, kept_max, &request.attachments)?;
         let info = Ok(BackupInfo::read(&path)?);
         Ok(FoundBackup { path, info })
     }
@@ -154,14 +155,15 @@ fn create(
         return Err(damaged(&request.directory, problem));
     };
     let attachments = &request.attachments;
-    let (digest, ledger_time_ms, recorded) = read_checkpoint(snapshot.path(), |state| {
-        let view = LedgerView::new(state);
-        let recorded = match attachments.iter().any(|it| it.name == ARCHIVE_ATTACHMENT) {
-            true => recorded_files(state)?,
-            false => BTreeMap::new(),
-        };
-        Ok((view.digest()?, view.time_ms()?, recorded))
-    })?;
+    let (digest, ledger_time_ms, recorded) =
+        read_checkpoint(snapshot.path(), peek_checkpoint, |state| {
+            let view = LedgerView::new(state);
+            let recorded = match attachments.iter().any(|it| it.name == ARCHIVE_ATTACHMENT) {
+                true => recorded_files(state)?,
+                false => BTreeMap::new(),
+            };
+            Ok((view.digest()?, view.time_ms()?, recorded))
+        })?;
     let (index, time_ms) = (last.index(), request.created_at_ms);
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
     let staging = request.directory.join(format!("{STAGING}{name}"));
@@ -207,7 +209,7 @@ fn publish(staging: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreErr
     let text = serde_json::to_vec_pretty(&info.sealed(staging)?);
     let text = text.map_err(|error| damaged(staging, error.to_string()))?;
     files::write_atomically(&staging.join(FILE_NAME), &text)?;
-    // The metadata is read back like the files, so that no backup is invalid from the start.
+    // The metadata is read back, so that no backup is invalid from the start.
     Contents::check(staging)?;
     files::sync(staging)?;
     std::fs::rename(staging, path).map_err(StoreError::file("rename to", path))?;
@@ -284,7 +286,7 @@ fn verify_contents<T>(
     let position = contents.snapshot.meta().last_log_id;
     let info = contents.info;
     let position = position.map(|last| (last.index(), last.committed_leader_id().term));
-    let (digest, time_ms, found) = read_checkpoint(path, |state| {
+    let (digest, time_ms, found) = read_checkpoint(path, open_checkpoint, |state| {
         let view = LedgerView::new(state);
         Ok((view.digest()?, view.time_ms()?, query(state)?))
     })?;
@@ -299,6 +301,11 @@ fn verify_contents<T>(
 }
 
 impl BackupInfo {
+    /// Returns whether this node of this cluster created the backup.
+    pub fn is_of(&self, identity: Identity) -> bool {
+        self.node == identity.node_id && self.cluster == hex::encode(identity.cluster_id)
+    }
+
     fn read(path: &Path) -> Result<Self, StoreError> {
         let file = path.join(FILE_NAME);
         let bytes = std::fs::read(&file).map_err(StoreError::file("read", &file))?;
@@ -342,9 +349,10 @@ impl BackupInfo {
 /// Runs `query` on a checkpoint without modifying its files.
 fn read_checkpoint<T>(
     path: &Path,
+    open: fn(&Path) -> Result<rocksdb::DB, StoreError>,
     query: impl FnOnce(&dyn StateRead) -> Result<T, raftpool_ledger::StateError>,
 ) -> Result<T, StoreError> {
-    let checkpoint = open_checkpoint(path)?;
+    let checkpoint = open(path)?;
     let ledger = checkpoint.cf_handle(family::LEDGER);
     let ledger = ledger.ok_or_else(|| damaged(path, "the backup contains no ledger".to_owned()))?;
     let snapshot = checkpoint.snapshot();

@@ -10,7 +10,7 @@ use raftpool_store::{
     restore_backup, verify_backup, verify_backup_with,
 };
 
-use crate::common::{apply_samples, files_of, open, options, paths_in};
+use crate::common::{apply_samples, command, files_of, open, options, paths_in, try_apply};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -205,4 +205,95 @@ async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
     let contents = Vec::from_iter(contents.map(|path| fs::read_to_string(path).unwrap()));
     assert_eq!(contents, ["1.parquet", "2.parquet", "3.parquet", "new"]);
     assert!(kept.join("2.superseded").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backups_of_another_ledger_are_never_pruned() {
+    let root = tempfile::tempdir().unwrap();
+    let old = open(&root.path().join("old"));
+    apply_samples(&old, 0..5).await;
+    let foreign = back_up(&old, root.path(), 1);
+    let unreadable = back_up(&old, root.path(), 2);
+    corrupt(&unreadable.join("backup.json"));
+
+    let mut other = options(&root.path().join("new"));
+    other.identity.cluster_id = [0xc2; 16];
+    let new = Store::open(&other).unwrap();
+    apply_samples(&new, 0..10).await;
+    let own: Vec<_> = (3..8).map(|time_ms| back_up(&new, root.path(), time_ms)).collect();
+
+    let kept = list_backups(&root.path().join("backups")).unwrap();
+    let kept: Vec<_> = kept.into_iter().map(|backup| backup.path).collect();
+    assert_eq!(kept, [&[foreign.clone(), unreadable], &own[2..]].concat());
+    verify(&foreign).unwrap();
+}
+
+/// Applies commands whose reasons stay in the ledger and do not compress.
+async fn grow(store: &Store, indexes: std::ops::Range<u64>) {
+    let entry = |index| {
+        let reason = (0..15).map(|_| format!("{:032x}", rand::random::<u128>()));
+        command(1, index, &reason.collect::<String>())
+    };
+    try_apply(store, Vec::from_iter(indexes.map(entry))).await.unwrap();
+}
+
+/// Returns the bytes that this thread has read, which excludes compactions.
+fn bytes_read() -> u64 {
+    let counters = fs::read_to_string("/proc/thread-self/io").unwrap();
+    let count = counters.lines().find_map(|line| line.strip_prefix("rchar: "));
+    count.unwrap().parse().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn incremental_backup_reads_changed_files_twice_and_no_others() {
+    /// Opening the checkpoint and reading the previous backup's metadata.
+    const OVERHEAD_BYTES_MAX: u64 = 256 << 10;
+    let root = tempfile::tempdir().unwrap();
+    let mut options = options(&root.path().join("data"));
+    // Only backups flush, and too rarely to start a compaction.
+    options.memtable_bytes = 64 << 20;
+    let mut store = Store::open(&options).unwrap();
+    apply_samples(&store, 0..2).await;
+    grow(&store, 2..8_000).await;
+    let mut previous = back_up(&store, root.path(), 1);
+    for (created_at_ms, indexes) in [(2, 8_000..8_001), (3, 8_001..10_000)] {
+        grow(&store, indexes).await;
+        let before = bytes_read();
+        let backup = back_up(&store, root.path(), created_at_ms);
+        let read = bytes_read() - before;
+        let (earlier, (info, files)) =
+            (backup_files(&previous).unwrap().1, backup_files(&backup).unwrap());
+        let changed = files.iter().filter(|file| !earlier.contains(file));
+        let changed: u64 = changed.map(|file| file.size_bytes).sum();
+        println!("read {read} bytes for {changed} changed of {}", info.size_bytes);
+        assert!(info.size_bytes - changed > 4 * OVERHEAD_BYTES_MAX);
+        assert!(read <= 2 * changed + OVERHEAD_BYTES_MAX);
+        verify(&backup).unwrap();
+        previous = backup;
+        // The hashes also survive a restart.
+        store.close().await.unwrap();
+        store = Store::open(&options).unwrap();
+    }
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn table_damaged_after_it_was_hashed_never_enters_a_backup() {
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_samples(&store, 0..50).await;
+    back_up(&store, root.path(), 1);
+    let snapshot = paths_in(&root.path().join("data/snapshots")).remove(0);
+    let tables = files_of(&snapshot, "sst").into_iter();
+    corrupt(&tables.max_by_key(|table| fs::metadata(table).unwrap().len()).unwrap());
+    let request = BackupRequest {
+        directory: root.path().join("other"),
+        created_at_ms: 2,
+        program: "test".to_owned(),
+        kept_max: 3,
+        attachments: Vec::new(),
+    };
+    assert!(store.state().back_up(&request).is_err());
+    assert!(list_backups(&request.directory).unwrap().is_empty());
+    store.close().await.unwrap();
 }

@@ -12,7 +12,7 @@ use raftpool_storage::{Object, Storage};
 use raftpool_store::{BackupFile, Checks, Identity, backup_files};
 use tokio::task::spawn_blocking;
 
-use super::{INDEX_VERSION, Index, RemoteBackup, check_key, remote_checks};
+use super::{INDEX_VERSION, Index, RemoteBackup, check_key, owner_name, remote_checks};
 
 /// One attempt to copy a local backup.
 pub(crate) struct Upload {
@@ -36,7 +36,7 @@ impl Upload {
         let (node, now_ms, path) = (self.identity.node_id, self.now_ms, self.path.clone());
         let name = path.file_name().context("the backup has no name")?;
         let backup = RemoteBackup {
-            owner: format!("{}-node-{node}", hex::encode(self.identity.cluster_id)),
+            owner: owner_name(self.identity),
             name: name.to_string_lossy().into_owned(),
         };
         let (listed, mut checks) = spawn_blocking(move || {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::Context;
 use prometheus::{IntCounter, IntGauge, Registry};
 use raftpool_api::{BackupControl, CreatedBackup};
-use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::cluster::{BoxFuture, Cluster, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use raftpool_store::{Attachment, BackupRequest, list_backups};
@@ -73,7 +73,7 @@ impl Backups {
     }
 
     fn new(raft: Arc<RaftNode>, config: &Config, registry: &Registry) -> anyhow::Result<Self> {
-        let (node_id, section) = (config.raw.node.id, config.raw.backup.clone());
+        let (identity, section) = (raft.identity(), config.raw.backup.clone());
         let newest_timestamp = IntGauge::new(
             "raftpool_backup_newest_timestamp_seconds",
             "Unix time of this node's latest backup, or 0 if there is none",
@@ -95,7 +95,7 @@ impl Backups {
                 .with_context(|| format!("cannot inspect {}", section.directory.display()))?;
             let own = found.into_iter().filter_map(|backup| {
                 let (name, path) = (backup.name(), backup.path);
-                let info = backup.info.ok().filter(|info| info.node == node_id)?;
+                let info = backup.info.ok().filter(|info| info.is_of(identity))?;
                 Some((info, name, path))
             });
             if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
@@ -117,15 +117,12 @@ impl Backups {
     }
 
     async fn run(self: Arc<Self>, section: BackupSection) {
+        self.wait_until_caught_up().await;
         let interval = Duration::from_millis(section.interval_ms);
         let mut retry_at = Instant::now();
         let mut payouts = self.payouts();
         loop {
             tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
-            // A node that is waiting to join has nothing to back up, which is not a failure.
-            if self.raft.status().applied_index.is_none() {
-                continue;
-            }
             let now_final = self.payouts();
             let is_paid = section.after_payouts && now_final > payouts && payouts.is_some();
             // Recompute the age each time, because the node's time catches up late after a long
@@ -140,6 +137,18 @@ impl Backups {
                 retry_at = Instant::now() + interval.min(RETRY_INTERVAL);
             }
             payouts = now_final;
+        }
+    }
+
+    /// Waits until this node has applied everything that the cluster has committed. An earlier
+    /// backup would look recent, but could hold a ledger from months ago.
+    async fn wait_until_caught_up(&self) {
+        if self.raft.linearize().await.is_ok() {
+            return;
+        }
+        tracing::info!("scheduled backups start when this node has caught up");
+        while self.raft.linearize().await.is_err() {
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING};
 use crate::error::StoreError;
 use crate::files;
+use crate::header::Identity;
 
 /// A directory whose name marks it as a backup.
 #[derive(Debug)]
@@ -58,17 +59,20 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
     Ok(())
 }
 
-/// Removes all but the newest `kept_max` backups of a node.
+/// Removes all but the newest `kept_max` backups of a node. A backup is never removed unless its
+/// metadata shows that it belongs to the node's ledger.
 ///
 /// Each is renamed first, so that a partially removed directory is not mistaken for a backup. Its
 /// attachment directories become the node's spares.
 pub(super) fn prune(
     directory: &Path,
-    node: u64,
+    identity: Identity,
     kept_max: usize,
     attachments: &[Attachment],
 ) -> Result<(), StoreError> {
-    let own = names_of(directory, node)?;
+    let node = identity.node_id;
+    let mut own = names_of(directory, node)?;
+    own.retain(|name| BackupInfo::read(&directory.join(name)).is_ok_and(|it| it.is_of(identity)));
     for name in own.iter().take(own.len().saturating_sub(kept_max)) {
         let path = directory.join(name);
         let removing = directory.join(format!("{REMOVING}{name}"));
