@@ -40,7 +40,7 @@ use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
 
 use crate::coin_option::CoinOption;
-use crate::config::{ConfigError, InitError};
+use crate::config::ConfigError;
 use crate::embedded::{self, Embedded};
 use crate::formatting::error_chain;
 use crate::node::{BootstrapError, TestHooks};
@@ -54,24 +54,21 @@ const EXIT_USAGE: u8 = 64;
 pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 
 /// A highly available mining pool for XELIS and other coins.
-///
-/// To try it, run `raftpool demo`, which needs no other software. To run a pool, create a
-/// configuration file (`raftpool config example > raftpool.toml`), validate it (`raftpool config
-/// check raftpool.toml`) and start a node (`raftpool run raftpool.toml`).
 #[derive(Debug, Parser)]
 #[command(name = "raftpool", version = embedded::full_version())]
 #[command(max_term_width = 100, disable_help_subcommand = true)]
+#[command(help_template = help::groups::template(), after_help = examples::FIRST_STEPS)]
 struct Cli {
     /// What to do.
     #[command(subcommand)]
     command: Command,
     /// Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or to
-    /// xelis
+    /// the pool's default coin
     #[arg(long, global = true, value_name = "NAME", value_parser = crate::arguments::name)]
     coin: Option<String>,
 }
 
-/// The commands, in the order of the help.
+// Every visible command must be in a group of `help::groups`.
 #[derive(Debug, Subcommand)]
 enum Command {
     Run(run::RunArgs),
@@ -149,13 +146,15 @@ pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
     let args = help::move_help_first(std::env::args_os().collect());
     let result = execute(&Cli::parse_from(args), load_hooks);
     let printed = output::finish().context("cannot write to standard output");
-    match result.and_then(|code| printed.map(|()| code)) {
+    let code = match result.and_then(|code| printed.map(|()| code)) {
         Ok(code) => code,
         Err(error) => {
             eprintln!("raftpool: {}", error_chain(&error));
             exit_code(&error)
         }
-    }
+    };
+    crate::log_queue::flush();
+    code
 }
 
 fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
@@ -171,7 +170,7 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
         Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
         Command::Loadgen(args) => loadgen::execute(args),
         Command::Devnet(args) => runtime()?.block_on(devnet::execute(args)),
-        Command::Cluster(args) => runtime()?.block_on(cluster::execute(args)),
+        Command::Cluster(args) => cluster::execute(args, load_hooks),
         Command::Node(args) => runtime()?.block_on(node::execute(args)),
         Command::Coin(args) => runtime()?.block_on(coin::execute(args)),
         Command::Payout(args) => runtime()?.block_on(payout::execute(args, option)),
@@ -200,10 +199,8 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
 
 /// Returns 64 for invalid operator input and 1 for all other errors.
 fn exit_code(error: &anyhow::Error) -> ExitCode {
-    let is_usage = error.is::<ConfigError>()
-        || error.is::<InitError>()
-        || error.is::<BootstrapError>()
-        || error.is::<NotOwner>();
+    let is_usage =
+        error.is::<ConfigError>() || error.is::<BootstrapError>() || error.is::<NotOwner>();
     if is_usage {
         return ExitCode::from(EXIT_USAGE);
     }

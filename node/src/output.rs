@@ -40,7 +40,7 @@ pub(crate) fn print(text: Arguments<'_>) {
 
 /// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
 pub(crate) fn print_error(text: Arguments<'_>) {
-    let _ = writeln!(io::stderr().lock(), "{text}");
+    let _ = crate::log_queue::Stderr.write_all(format!("{text}\n").as_bytes());
 }
 
 /// Standard output, for streaming writers.

@@ -43,6 +43,18 @@ impl ShutdownSignal {
     }
 }
 
+/// Logs SIGHUP instead of exiting. A service manager counts that exit as clean and does not restart
+/// the process.
+pub(crate) fn ignore_hangups() -> anyhow::Result<()> {
+    let mut hangups = signal(SignalKind::hangup()).context("cannot install the SIGHUP handler")?;
+    tokio::spawn(async move {
+        while hangups.recv().await.is_some() {
+            tracing::info!("ignoring SIGHUP; restart the node to apply a changed configuration");
+        }
+    });
+    Ok(())
+}
+
 /// Waits for a shutdown request or for standard output to close, and returns the cause.
 pub(crate) async fn requested(on_stdin_close: bool) -> anyhow::Result<&'static str> {
     let mut signals = ShutdownSignal::listen(on_stdin_close)?;

@@ -1,12 +1,12 @@
 //! Failures of clocks, certificates, disks and mail relays while no operator is watching.
 
-mod calendar;
 mod certificates;
 mod clocks;
 mod configuration;
 mod health;
 mod poison;
 mod price;
+mod process;
 mod stripe;
 
 use anyhow::{Context, Result};

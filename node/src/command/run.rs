@@ -14,15 +14,16 @@ use super::TestHooksLoader;
 use super::examples;
 use crate::config::{Config, ConfigError, environment};
 use crate::node::{LastStop, Node};
+use crate::open_files::OpenFiles;
 use crate::process::write_addresses;
-use crate::shutdown::{ShutdownRequest, ShutdownSignal};
-use crate::system::{OTHER_FILES, log_as_configured};
+use crate::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
+use crate::system::log_as_configured;
 
 /// Start a pool node
 ///
 /// The node stores its ledger in the configured data directory, accepts miner connections, serves
 /// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
-/// other nodes and shuts down gracefully; a second signal stops it immediately.
+/// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
 ///
 /// Exit codes: 64 if the configuration is invalid; 1 if the node failed.
 #[derive(Debug, Args)]
@@ -38,8 +39,15 @@ pub(crate) struct RunArgs {
     exit_on_stdin_close: bool,
 }
 
+impl RunArgs {
+    pub(super) fn new(config: PathBuf) -> Self {
+        Self { config, addresses_file: None, exit_on_stdin_close: false }
+    }
+}
+
 pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Result<ExitCode> {
-    let config = Config::load(&args.config, environment()?)?;
+    let mut config = Config::load(&args.config, environment()?)?;
+    crate::log_queue::install().context("cannot start the log thread")?;
     log_as_configured(&config.raw.log)
         .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
     for warning in config.warnings() {
@@ -47,19 +55,11 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     }
     crate::owner::ensure_owner(&config.raw.node.data_directory)?;
     crate::files::restrict_umask();
-    let coins = config.raw.coin_configs().into_iter();
-    let limits = coins.map(|coin| coin.sections.stratum.connections_max as u64);
-    let connections = limits.fold(0, u64::saturating_add);
-    if let Err(allowed) = crate::system::raise_open_file_limit(connections + OTHER_FILES) {
-        tracing::warn!(
-            allowed,
-            connections,
-            "open file limit is too low for [stratum] connections_max"
-        );
-    }
+    OpenFiles::raise(&config.raw).fit(&mut config.raw);
     let runtime = super::runtime()?;
     let last = LastStop::read(&config.raw.node.data_directory);
     let served = runtime.block_on(async {
+        ignore_hangups()?;
         match last.filter(|last| last.is_ledger_wrong) {
             Some(last) => diverged::serve_probes(args, &config, &last).await,
             None => serve(args, config, interfere).await,
@@ -118,6 +118,7 @@ async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
 /// while they are still active.
 fn abort_process(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
+    crate::log_queue::flush();
     // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
     // depend on the system's settings.
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);

@@ -48,6 +48,9 @@ pub struct ApiSection {
     pub event_streams_max: usize,
     /// Maximum number of open event streams per IP address (or IPv6 /64).
     pub event_streams_per_ip_max: usize,
+    /// The API's part of an open file limit that is too low.
+    #[serde(skip)]
+    pub files_max: Option<usize>,
     /// HTTPS on the same addresses as plain HTTP. The protocol is detected for each connection.
     pub tls: Option<ApiTlsSection>,
 }
@@ -135,22 +138,24 @@ impl Default for ApiSection {
             requests_per_minute_per_ip_max,
             event_streams_max,
             event_streams_per_ip_max,
+            files_max: None,
         }
     }
 }
 
 impl ApiSection {
     pub fn to_config(&self) -> ApiConfig {
+        let files_max = self.files_max.unwrap_or(usize::MAX);
         let defaults = ApiConfig::new(self.listen);
         ApiConfig {
             listen_also: self.listen_also.clone(),
             cors_origins: self.cors_origins.clone(),
             proxied_from: self.proxied_from.clone(),
             requests_per_minute_per_ip_max: self.requests_per_minute_per_ip_max,
-            event_streams_max: self.event_streams_max,
+            event_streams_max: self.event_streams_max.min(files_max / 2),
             event_streams_per_ip_max: self.event_streams_per_ip_max,
             // Each event stream occupies a connection, and other requests need connections too.
-            connections_max: defaults.connections_max + self.event_streams_max,
+            connections_max: (defaults.connections_max + self.event_streams_max).min(files_max),
             connections_per_ip_max: defaults.connections_per_ip_max + self.event_streams_per_ip_max,
             ..defaults
         }

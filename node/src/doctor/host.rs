@@ -8,9 +8,11 @@ use std::time::{Duration, Instant};
 use tokio::net::{TcpListener, UdpSocket};
 
 use super::finding::{Finding, error_chain};
+use crate::backup::{LostLedger, find_lost_ledger};
 use crate::config::Config;
 use crate::disk::{Level, Space};
-use crate::system::{OTHER_FILES, raise_open_file_limit};
+use crate::formatting::pluralize;
+use crate::open_files::OpenFiles;
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
 const SYNCS: usize = 50;
@@ -36,33 +38,44 @@ pub(super) fn examine(config: &Config) -> Vec<Finding> {
 /// latency in its metrics, and would be slowed by the benchmark.
 pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
     let mut findings = vec![
-        check_open_files(config.raw.stratum.connections_max as u64),
+        check_open_files(OpenFiles::raise(&config.raw)),
         check_disk_speed(&nearest_existing(&config.raw.node.data_directory)),
     ];
+    findings.extend(check_ledger(config).await);
     findings.extend(check_ports(config).await);
     findings
 }
 
 /// Returns `directory`, or its nearest existing ancestor.
-fn nearest_existing(directory: &Path) -> PathBuf {
+pub(super) fn nearest_existing(directory: &Path) -> PathBuf {
     let mut ancestors = directory.ancestors();
     let found = ancestors.find(|ancestor| ancestor.is_dir());
     found.unwrap_or(Path::new(".")).to_owned()
 }
 
-fn check_open_files(connections: u64) -> Finding {
-    match raise_open_file_limit(connections + OTHER_FILES) {
-        Ok(()) => Finding::fine(
+fn check_open_files(files: OpenFiles) -> Finding {
+    let connections = pluralize(files.connections, "connection");
+    match files.low_limit {
+        None => Finding::fine("open files", format!("the limit is sufficient for {connections}")),
+        Some(limit) => Finding::warning(
             "open files",
-            format!("the limit is sufficient for {connections} connections"),
-        ),
-        Err(allowed) => Finding::warning(
-            "open files",
-            format!("the limit of {allowed} is too low for {connections} connections"),
+            format!(
+                "the limit is {limit}, but must be {} for {connections}; the node would accept {}",
+                files.needed(),
+                files.connections_allowed()
+            ),
             "raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n), or lower \
              stratum.connections_max",
         ),
     }
+}
+
+async fn check_ledger(config: &Config) -> Option<Finding> {
+    let (seen, advice) = match find_lost_ledger(config).await.transpose()? {
+        Ok(lost) => (lost.to_string(), LostLedger::ADVICE),
+        Err(error) => (error_chain(error), "run this command as the node's user"),
+    };
+    Some(Finding::problem("data directory", seen, advice))
 }
 
 fn space(directory: &Path) -> Finding {
