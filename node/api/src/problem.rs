@@ -133,6 +133,9 @@ kinds! {
     MEMBERS_REFUSED = CONFLICT "members_refused": "Membership change rejected";
 }
 
+/// The node does not drain. Released clients know it by the code of a membership change.
+pub(crate) const DRAIN_REJECTED: Kind = Kind { title: "Drain rejected", ..MEMBERS_REFUSED };
+
 /// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {

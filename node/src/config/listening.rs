@@ -1,6 +1,8 @@
 //! Lists a node's listen addresses and checks them for conflicts.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
+
+use socket2::{Domain, Socket, Type};
 
 use super::ConfigError;
 use super::sections::RawConfig;
@@ -45,13 +47,31 @@ impl RawConfig {
                 return Err(ConfigError::value(key, problem));
             }
         }
+        // The name server's IPv6 sockets never accept IPv4.
+        let ipv6 = listeners.iter().filter(|(key, addr)| addr.is_ipv6() && key != "dns.listen");
+        for (other, wildcard) in ipv6.filter(|(_, addr)| addr.ip().is_unspecified()) {
+            let ipv4 = SocketAddr::from((Ipv4Addr::UNSPECIFIED, wildcard.port()));
+            if let Some((key, address)) = listeners.iter().find(|(_, addr)| overlap(*addr, ipv4))
+                && is_dual_stack()
+            {
+                let problem = format!(
+                    "{address} conflicts with {other} ({wildcard}), which also accepts IPv4; list \
+                     only {wildcard}"
+                );
+                return Err(ConfigError::value(key, problem));
+            }
+        }
         Ok(())
     }
 }
 
+/// Returns whether the IPv6 wildcard also binds IPv4 on this system.
+pub(super) fn is_dual_stack() -> bool {
+    let socket = Socket::new(Domain::IPV6, Type::STREAM, None);
+    socket.and_then(|socket| socket.only_v6()).is_ok_and(|is_only_v6| !is_only_v6)
+}
+
 fn overlap(addr: SocketAddr, other: SocketAddr) -> bool {
-    // Whether the IPv6 wildcard also binds IPv4 depends on the system, so such a conflict is
-    // detected only at startup.
     let is_same_family = addr.is_ipv4() == other.is_ipv4();
     let is_wildcard = addr.ip().is_unspecified() || other.ip().is_unspecified();
     addr.port() != 0

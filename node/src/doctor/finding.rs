@@ -84,8 +84,9 @@ pub(crate) fn format_findings(findings: &[Finding]) -> String {
         let matching = findings.iter().filter(|finding| finding.severity == severity);
         matching.count()
     };
-    let (problems, warnings) = (count(Severity::Problem), count(Severity::Warning));
-    let _ = writeln!(text, "{problems} problems, {warnings} warnings");
+    let problems = crate::formatting::pluralize(count(Severity::Problem), "problem");
+    let warnings = crate::formatting::pluralize(count(Severity::Warning), "warning");
+    let _ = writeln!(text, "{problems}, {warnings}");
     text
 }
 

@@ -1,4 +1,4 @@
-//! Compares each coin's configured network and address with the ledger's.
+//! Compares each coin's configured network, address and settings with the ledger's.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
@@ -27,6 +27,12 @@ pub(super) async fn examine(
             let advice = "correct the configuration and restart the node, or change the ledger's \
                           value with `raftpool pool move-wallet` (docs/setup/coins.md)";
             findings.push(Finding::problem(&key, message, advice));
+        }
+        let unapplied = stored.and_then(|stored| coin.unapplied_settings(&stored).ok());
+        if let Some(keys) = unapplied.filter(|keys| !keys.is_empty()) {
+            let message = format!("edited but not in effect: {}", keys.join(", "));
+            let advice = "change them with `raftpool pool set`, or remove these keys from the file";
+            findings.push(Finding::warning(&coin.key("settings"), message, advice));
         }
     }
     findings

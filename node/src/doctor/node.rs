@@ -8,6 +8,7 @@ use raftpool_api::{At, paths};
 use super::finding::{Finding, error_chain};
 use crate::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use crate::disk::forecast_text;
+use crate::formatting::pluralize;
 use crate::node::KEY_FAULT;
 use crate::pool_coin::PoolCoin;
 
@@ -42,7 +43,7 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
     };
     // If the coin list is unreadable, the status is too, and that is reported below.
     let coins = client.coins().await;
-    for coin in coins.unwrap_or_else(|_| vec![PoolCoin::default()]) {
+    for coin in coins.unwrap_or_else(|_| vec![client.coin().clone()]) {
         let client = client.for_coin(coin);
         let coin = client.coin();
         match client.get(paths::STATUS).await {
@@ -54,6 +55,11 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
             }
         }
     }
+    // Releases before 0.3.0 have no archive, and an unreadable ledger is reported above.
+    if let Ok(At { value: archive, .. }) = client.get(paths::ARCHIVE).await {
+        let warning = |notice| Finding::warning("history", notice, "see `raftpool help archive`");
+        findings.extend(archive.notices.into_iter().map(warning));
+    }
     NodeDiagnosis { is_running: true, findings }
 }
 
@@ -62,8 +68,7 @@ fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
     if !status.is_member {
         let message = status.waiting_for.clone();
         let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
-        let advice = "bootstrap a cluster with `raftpool cluster init`, or add this node to one \
-                      with `raftpool cluster add`";
+        let advice = "see docs/operations/cluster.md";
         return vec![Finding::warning("cluster", message, advice)];
     }
     let mut findings: Vec<_> = status.findings.iter().map(convert_finding).collect();
@@ -78,8 +83,11 @@ fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
     findings.extend(capacity_finding(status));
     findings.extend(disk_findings(status));
     if status.health == Health::Healthy {
-        let nodes = status.nodes.len();
-        findings.push(Finding::fine("cluster", format!("{nodes} nodes, all healthy")));
+        let message = match status.nodes.len() {
+            1 => "1 node, healthy".to_owned(),
+            nodes => format!("{nodes} nodes, all healthy"),
+        };
+        findings.push(Finding::fine("cluster", message));
     }
     findings.extend(latency_finding(status));
     findings.extend(key_finding(status));
@@ -184,7 +192,7 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
     }
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
-        let message = format!("{strays} stray blocks pay the pool but are not in the ledger");
+        let message = format!("the ledger lacks {} of the pool", pluralize(strays, "stray block"));
         let advice = format!("list them with {}", coin.command("block list-stray"));
         findings.push(Finding::warning(&coin.key("blocks"), message, &advice));
     }

@@ -3,9 +3,11 @@
 
 mod connections;
 mod describe;
+mod join;
 mod status;
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -15,6 +17,7 @@ use raftpool_api::dto::cluster::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::InviteNode;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
@@ -28,6 +31,7 @@ use tokio::time::Instant;
 use super::clock_monitor::set_time;
 use super::coin::{NodeCoin, NodeCoins};
 use super::report::Reporter;
+use crate::config::Config;
 use crate::https::AcmeStore;
 use crate::system::wall_ms;
 use connections::own_connections;
@@ -49,11 +53,17 @@ pub(super) struct ClusterAdmin {
     pub(super) coins: NodeCoins,
     acme_store: OnceLock<Arc<AcmeStore>>,
     cached: Mutex<Option<(Instant, Statuses)>>,
+    config_file: PathBuf,
+    /// `cluster.certificates`, or `None` on a standalone node.
+    certificates: Option<PathBuf>,
+    /// Held while an invitation is redeemed.
+    redeeming: Mutex<()>,
 }
 
 impl ClusterAdmin {
     /// Starts serving peer requests.
     pub(super) fn start(
+        config: &Config,
         raft: Arc<RaftNode>,
         reporter: Arc<Reporter>,
         coins: NodeCoins,
@@ -64,6 +74,9 @@ impl ClusterAdmin {
             coins,
             acme_store: OnceLock::new(),
             cached: Mutex::default(),
+            config_file: config.file.clone(),
+            certificates: config.raw.cluster.as_ref().map(|it| it.certificates.clone()),
+            redeeming: Mutex::default(),
         });
         raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&admin))));
         admin
@@ -156,11 +169,21 @@ impl ClusterAdmin {
                 self.raft.add_learner(node_id, &address).await?;
                 done(format!("node {node_id} is a learner (non-voting member)"))
             }
+            MemberChange::Invite { hash, lifetime_ms, replaces_node_id, reason } => {
+                let (hash, replaces_node_id) =
+                    (hex::decode(hash).unwrap_or_default(), replaces_node_id.unwrap_or(0));
+                self.invite(InviteNode { hash, lifetime_ms, replaces_node_id, reason }, author)
+                    .await
+            }
+            MemberChange::JoinStatus => self.join_status().await,
             MemberChange::Promote { node_ids, is_forced } => {
                 self.wait_for_catch_up(&node_ids).await;
                 self.raft.promote(&node_ids, is_forced).await?;
                 let ids: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
-                done(format!("node {} is a voter", ids.join(", ")))
+                done(match ids.as_slice() {
+                    [id] => format!("node {id} is a voter"),
+                    _ => format!("nodes {} are voters", ids.join(", ")),
+                })
             }
             MemberChange::Replace { old_node_id, new_node_id, address } => {
                 self.replace(old_node_id, new_node_id, &address).await
@@ -300,6 +323,10 @@ impl PeerService for PeerHandler {
             let admin = self.0.upgrade().ok_or("this node is shutting down")?;
             admin.reply(from_node, request).await
         })
+    }
+
+    fn handle_join(&self, request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(async move { self.0.upgrade()?.handle_join(&request).await })
     }
 }
 

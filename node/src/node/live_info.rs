@@ -68,12 +68,13 @@ impl LiveInfo {
     }
 
     fn serving_condition(&self) -> Condition {
-        match self.coin.serving.stratum_addresses() {
-            Some(addresses) => {
+        match self.coin.availability(&self.raft) {
+            Ok(()) => {
+                let addresses = self.coin.serving.stratum_addresses().unwrap_or_default();
                 let detail = format!("{} miner listeners are open", addresses.len());
                 Condition::new("serving", true, detail)
             }
-            None => Condition::new("serving", false, self.coin.wait_reason(&self.raft)),
+            Err(reason) => Condition::new("serving", false, reason),
         }
     }
 
@@ -97,12 +98,10 @@ impl LiveInfo {
         }
     }
 
-    /// Checks how far the ledger is behind the locally known commit index. A partitioned node does
-    /// not know the true index, but the quorum check detects that case.
+    /// Checks how far the ledger is behind the leader's commit index. A partitioned node does not
+    /// know the current index, but the quorum check detects that case.
     fn lag_condition(&self) -> Condition {
-        let status = self.raft.status();
-        let (committed, applied) = (status.committed_index, status.applied_index);
-        let lag = committed.unwrap_or(0).saturating_sub(applied.unwrap_or(0));
+        let lag = self.raft.lag();
         let detail =
             format!("{lag} committed entries are not yet applied to the ledger (limit {LAG_MAX})");
         Condition::new("caught_up", lag <= LAG_MAX, detail)
@@ -265,8 +264,9 @@ pub(super) fn wait_reason(raft: &RaftNode) -> String {
     match raft.status().joined {
         true => "waiting for the pool's settings".into(),
         false => {
-            "waiting to join a cluster (empty data directory): run `raftpool cluster init` here \
-             to bootstrap a cluster, or `raftpool cluster add` on a member to add this node"
+            "waiting to be added to a cluster, which is automatic after `raftpool cluster join`; \
+             otherwise run `raftpool cluster add` on a member, or `raftpool cluster init` here if \
+             no cluster exists yet"
                 .into()
         }
     }

@@ -41,6 +41,9 @@ async fn expired_certificate_is_reported_everywhere_until_reissued() -> Result<(
         ensure!(code != 0, "{command:?}: {printed}");
         ensure_contains(&printed, "certificate has expired")?;
     }
+    let rejection = node.cli_error(&["node", "drain"], &[])?;
+    ensure_contains(&rejection, "Drain rejected")?;
+    ensure_contains(&rejection, "the node could not rejoin")?;
 
     for member in pool.members() {
         issue(&pool, &member)?;

@@ -1,13 +1,13 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use tokio::net::TcpStream;
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -20,14 +20,14 @@ use tower::Service;
 use super::dial::{DialError, Dialer};
 use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
-use super::{MESSAGE_BYTES_MAX, envelope};
+use super::{Connection, MESSAGE_BYTES_MAX, envelope, peer};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
 use crate::error::chain;
 use crate::member_registry::MemberRegistry;
 
-/// Timeout for establishing a connection, including DNS, TCP and TLS.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_500);
+/// Time allowed for a connection in addition to its TCP and TLS handshakes, mainly for DNS.
+const CONNECT_ALLOWANCE: Duration = Duration::from_millis(1_500);
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
 /// After a missed deadline, a channel is discarded if it has been idle this long. A shorter time
 /// would cut off connections that are still being established or are waiting for a slow disk.
@@ -73,7 +73,14 @@ pub enum PeerRpcError {
 impl PeerRpcError {
     /// Creates a [`Self::NoResponse`] error for a peer.
     pub(super) fn unresponsive((target, address): (u64, &str), reason: &str) -> Self {
-        Self::NoResponse(format!("no response from node {target} at {address}: {reason}"))
+        Self::NoResponse(format!("no response from {}: {reason}", describe_peer(target, address)))
+    }
+}
+
+fn describe_peer(target: u64, address: &str) -> String {
+    match target {
+        ANY_NODE => format!("the node at {address}"),
+        _ => format!("node {target} at {address}"),
     }
 }
 
@@ -99,6 +106,8 @@ pub(crate) struct Channels {
     registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
     slots: Mutex<HashMap<(u64, Purpose), Slot>>,
+    /// The members that did not respond to their latest ping.
+    unreachable: watch::Sender<BTreeSet<u64>>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -138,6 +147,7 @@ impl Channels {
             registry,
             dialer: Arc::new(dialer),
             slots: Mutex::default(),
+            unreachable: watch::Sender::default(),
         }
     }
 
@@ -152,9 +162,7 @@ impl Channels {
     ) -> Result<A, PeerRpcError> {
         let until = Instant::now() + deadline;
         let link = self.link((target, address), purpose, until).await?;
-        let mut request = Request::new(message);
-        envelope::set_route(&mut request, self.identity, target);
-        envelope::set_instance(&mut request, self.instance);
+        let request = self.request(target, message);
         match tokio::time::timeout_at(until, method(&mut link.client.clone(), request)).await {
             Ok(Ok(response)) => {
                 self.record_response(&link);
@@ -163,6 +171,50 @@ impl Channels {
             Ok(Err(status)) => Err(self.on_error(&link, &status)),
             Err(_) => Err(self.on_timeout(&link, deadline)),
         }
+    }
+
+    /// Wraps a message in the envelope for `target`.
+    pub(super) fn request<Q>(&self, target: u64, message: Q) -> Request<Q> {
+        let mut request = Request::new(message);
+        envelope::set_route(&mut request, self.identity, target);
+        envelope::set_instance(&mut request, self.instance);
+        request
+    }
+
+    /// Checks that a channel works, and connects it if necessary.
+    pub(crate) async fn ping(&self, to: (u64, &str), purpose: Purpose) -> Result<(), PeerRpcError> {
+        async fn method(
+            client: &mut PeerClient<Channel>,
+            request: Request<peer::PingRequest>,
+        ) -> RpcResult<()> {
+            match client.ping(request).await {
+                Err(status) if status.code() != Code::Unimplemented => Err(status),
+                _ => Ok(Response::new(())),
+            }
+        }
+        self.call(to, purpose, self.connect_timeout(), peer::PingRequest {}, method).await
+    }
+
+    pub(crate) fn is_reachable(&self, node_id: u64) -> bool {
+        !self.unreachable.borrow().contains(&node_id)
+    }
+
+    /// Records the result of a ping, and returns whether it differs from the previous one.
+    pub(crate) fn set_reachable(&self, node_id: u64, is_reachable: bool) -> bool {
+        self.unreachable.send_if_modified(|unreachable| match is_reachable {
+            true => unreachable.remove(&node_id),
+            false => unreachable.insert(node_id),
+        })
+    }
+
+    pub(super) async fn wait_reachable(&self, node_id: u64) {
+        // The sender lives as long as `self`.
+        let _ = self.unreachable.subscribe().wait_for(|ids| !ids.contains(&node_id)).await;
+    }
+
+    /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.
+    fn connect_timeout(&self) -> Duration {
+        CONNECT_ALLOWANCE + 2 * self.dialer.handshake_timeout
     }
 
     /// Returns the channel for a peer and purpose, creating it if necessary.
@@ -192,13 +244,17 @@ impl Channels {
             return Ok(link(slot.channel.clone()));
         }
         let not_sent = |reason: String| {
-            PeerRpcError::NotSent(format!("node {target} at {address} is unreachable: {reason}"))
+            PeerRpcError::NotSent(format!(
+                "{} is unreachable: {reason}",
+                describe_peer(target, address)
+            ))
         };
         if address.is_empty() {
             return Err(not_sent("its address is unknown".to_owned()));
         }
         let name = self.name_of(target);
         let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
+        let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
         let tls = TlsConnector::from(material.client.clone());
         let connector = self.connector(address, tls, server);
@@ -231,7 +287,7 @@ impl Channels {
     /// is listening.
     pub(crate) async fn is_connection_refused(&self, address: &str) -> bool {
         matches!(
-            self.dialer.dial(address).await,
+            self.dialer.open(address).await,
             Err(DialError::Connect { source, .. }) if source.kind() == ErrorKind::ConnectionRefused
         )
     }
@@ -255,8 +311,12 @@ impl Channels {
         address: &str,
         tls: TlsConnector,
         server: ServerName<'static>,
-    ) -> impl Service<Uri, Response = TokioIo<TlsStream<TcpStream>>, Error = BoxError, Future: Send>
-    + Send
+    ) -> impl Service<
+        Uri,
+        Response = TokioIo<TlsStream<Box<dyn Connection>>>,
+        Error = BoxError,
+        Future: Send,
+    > + Send
     + use<> {
         let (dialer, address) = (self.dialer.clone(), address.to_owned());
         let registry = self.registry.clone();
@@ -264,7 +324,7 @@ impl Channels {
             let (dialer, address) = (dialer.clone(), address.clone());
             let (tls, server, registry) = (tls.clone(), server.clone(), registry.clone());
             async move {
-                let stream = dialer.dial(&address).await?;
+                let stream = dialer.open(&address).await?;
                 let stream = tls.connect(server, stream).await?;
                 let certificate =
                     PeerCertificate::from_chain(stream.get_ref().1.peer_certificates());
@@ -323,7 +383,7 @@ impl Channels {
             // Over a high-latency link, connecting can take several heartbeat deadlines.
             let unresponsive = match slot.has_responded || unresponsive.is_zero() {
                 true => unresponsive,
-                false => CONNECT_TIMEOUT,
+                false => self.connect_timeout(),
             };
             slot.address == link.address
                 && slot.generation == link.generation
@@ -338,7 +398,6 @@ impl Channels {
 fn endpoint(name: &str) -> Result<Endpoint, tonic::transport::Error> {
     // The scheme is `http` because the connector provides TLS.
     Ok(Endpoint::from_shared(format!("http://{name}"))?
-        .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(KEEP_ALIVE)
         .keep_alive_timeout(KEEP_ALIVE)
         .keep_alive_while_idle(true)

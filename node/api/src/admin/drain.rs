@@ -45,7 +45,7 @@ async fn drain(
     let drained = admin.drain.drain(over, is_forced).await;
     drained.map(Json).map_err(|reason| {
         tracing::info!(author = name, uid, reason, "drain request rejected");
-        Problem::new(problem::MEMBERS_REFUSED, reason)
+        Problem::new(problem::DRAIN_REJECTED, reason)
     })
 }
 

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
+use raftpool_api::panel::CUT_OFF_FAULT;
 use raftpool_api::paths;
 use serde::Serialize;
 
@@ -14,7 +15,7 @@ use crate::admin_client::AdminClient;
 use crate::arguments::{OutputFormat, QueryArgs};
 use crate::disk::forecast_text;
 use crate::formatting;
-use crate::node::EXPIRED_FAULT;
+use crate::node::rejoin_blocker;
 
 const COLUMNS: [&str; 13] = [
     "NODE",
@@ -130,6 +131,9 @@ fn exit_code(health: Health) -> ExitCode {
 
 /// Formats the response of `/admin/v1/cluster` for display.
 fn node_table(status: &ClusterStatus) -> String {
+    if let Some(waiting) = &status.waiting_for {
+        return format!("node {} of cluster {}: {waiting}\n", status.node_id, status.cluster_id);
+    }
     let mut rows = vec![COLUMNS.map(str::to_owned)];
     rows.extend(status.nodes.iter().map(row));
     let mut text = String::new();
@@ -161,9 +165,6 @@ fn node_table(status: &ClusterStatus) -> String {
         {
             let _ = writeln!(text, "node {}: {}", node.id, forecast_text(disk, left_ms));
         }
-    }
-    if let Some(waiting) = &status.waiting_for {
-        let _ = writeln!(text, "node {}: {waiting}", status.node_id);
     }
     for problem in &status.problems {
         let _ = writeln!(text, "problem: {problem}");
@@ -198,7 +199,10 @@ fn row(node: &ClusterNode) -> [String; 13] {
     let number = |value: Option<u64>| or_dash(value.map(|value| value.to_string()));
     let digest = node.digest.as_ref().zip(node.digest_index);
     let is_served = node.serving || !node.reachable;
+    let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
+    let is_cut_off = faults.any(|fault| fault.kind == CUT_OFF_FAULT);
     let role = match (node.is_voter, is_served) {
+        _ if is_cut_off => "cut off".to_owned(),
         _ if node.drain_phase.is_some() => {
             let is_drained = node.drain_phase == Some(DrainPhase::Drained.into());
             let phase = if is_drained { "drained" } else { "draining" };
@@ -238,10 +242,8 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
         if !node.is_voter || !node.reachable {
             return None;
         }
-        // Existing connections survive a certificate's expiry, but new ones cannot be established.
-        let mut findings = status.findings.iter();
-        if let Some(expired) = findings.find(|it| it.fault.as_deref() == Some(EXPIRED_FAULT)) {
-            return Some(format!("it could not rejoin; {}", expired.line()));
+        if let Some(blocker) = rejoin_blocker(status) {
+            return Some(blocker);
         }
         let mut others = status.nodes.iter().filter(|other| other.id != node.id);
         if let Some(other) = others.find(|other| other.drain_phase.is_some()) {
@@ -305,6 +307,13 @@ mod tests {
              cluster c1 is degraded; node 1 is the leader in term 3 (reported by node 1); next available node ID: 4\n\
              problem: node 3: gone\n"
         );
+    }
+
+    #[test]
+    fn waiting_node_is_not_shown_as_a_cluster_without_quorum() {
+        let waiting_for = Some("waiting to be added".into());
+        let status = ClusterStatus { waiting_for, health: Health::NoQuorum, ..status() };
+        assert_eq!(node_table(&status), "node 1 of cluster c1: waiting to be added\n");
     }
 
     #[test]

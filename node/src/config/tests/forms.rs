@@ -143,6 +143,10 @@ fn conflicting_listeners_are_rejected() {
     check_error(&both, &[], "health.listen: 127.0.0.1:8000 conflicts with api.listen");
     let twice = with("[stratum]\nlisten = [\"0.0.0.0:5077\", \"0.0.0.0:5077\"]");
     check_error(&twice, &[], "stratum.listen: 0.0.0.0:5077 conflicts with");
+    if crate::config::listening::is_dual_stack() {
+        let dual = with("[stratum]\nlisten = [\"0.0.0.0:5077\", \"[::]:5077\"]");
+        check_error(&dual, &[], "which also accepts IPv4; list only [::]:5077");
+    }
     for apart in [
         "[api]\nlisten = \"127.0.0.2:8001\"",
         "[api]\nlisten = \"127.0.0.1:0\"\n[health]\nlisten = \"127.0.0.1:0\"",
