@@ -10,6 +10,7 @@ use raftpool_ledger::{COMMAND_VERSION, Clock};
 use raftpool_store::{Fault, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
+use crate::network::Transport;
 
 /// Configuration for starting a node.
 #[derive(Clone)]
@@ -60,6 +61,8 @@ pub struct RaftNodeConfig {
     pub certificate_clock: Option<Arc<dyn Clock>>,
     /// Injects disk faults in tests.
     pub fault: Option<Arc<dyn Fault>>,
+    /// Replaces TCP and DNS in tests.
+    pub transport: Option<Arc<dyn Transport>>,
 }
 
 impl RaftNodeConfig {
@@ -87,6 +90,7 @@ impl RaftNodeConfig {
             clock: None,
             certificate_clock: None,
             fault: None,
+            transport: None,
         }
     }
 
@@ -107,7 +111,8 @@ impl RaftNodeConfig {
             // winning an election, and never assume that it is still the leader.
             enable_leader_restore: Some(false),
             quorum_loss_probe_interval: Some(1_000.max(2 * self.timing.election_timeout_max_ms())),
-            allow_log_reversion: Some(false),
+            // The `replicas` module hides a reverted log from openraft until repair is safe.
+            allow_log_reversion: Some(true),
             removed_leader_step_down: StepDownPolicy::After(300),
             // Each entry is already a batch of shares.
             max_payload_entries: 64,
@@ -187,6 +192,12 @@ impl Timing {
     /// is sent only after the previous response, and two must fit into an election timeout.
     pub fn round_trip_max(self) -> Duration {
         Duration::from_millis(self.election_timeout_ms / 2)
+    }
+
+    /// Returns the timeout for a TCP handshake. Its minimum lets a node that is too distant for the
+    /// default timing connect, so that the distance is measured and reported.
+    pub(crate) fn handshake_timeout(self) -> Duration {
+        Duration::from_millis(self.election_timeout_ms.max(500))
     }
 
     /// Returns the time without leader contact after which a new leader is expected.

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use openraft::errors::{Fatal, InitializeError, RaftError};
 use raftpool_store::{PoolNode, TypeConfig};
-use tokio::net::TcpListener;
 
 use crate::error::RaftNodeError;
 use crate::leader::ChangeError;
-use crate::network::{ANY_NODE, Listener, Service, peer};
+use crate::network::{ANY_NODE, Incoming, Listener, Service, peer};
 use crate::node::RaftNode;
 
 impl RaftNode {
@@ -20,7 +19,7 @@ impl RaftNode {
     /// configuration.
     pub(crate) async fn join(
         self: &Arc<Self>,
-        listener: Option<(TcpListener, SocketAddr)>,
+        listener: Option<(Incoming, SocketAddr)>,
     ) -> Result<(), RaftNodeError> {
         let is_initialized = self.raft.is_initialized().await;
         let is_initialized =

@@ -1,12 +1,14 @@
 //! Tracks contact with the leader and the current members. A node checks both before it accepts
 //! requests from peers.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft::Instant as _;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::divergence::MembershipView;
@@ -22,12 +24,14 @@ const SEEDS_TIMEOUT: Duration = Duration::from_millis(1_500);
 #[derive(Debug)]
 pub(crate) struct LeaderContact {
     last: Mutex<(Option<u64>, Instant)>,
+    /// Notified when a connection on which a leader streams entries breaks.
+    pub(crate) broken: Arc<Notify>,
 }
 
 impl LeaderContact {
     /// Creates a tracker that treats the current time as the last contact.
     pub(crate) fn new() -> Self {
-        Self { last: Mutex::new((None, Instant::now())) }
+        Self { last: Mutex::new((None, Instant::now())), broken: Arc::default() }
     }
 }
 

@@ -9,10 +9,14 @@
 //! |---|---|
 //! | `network`, `certificates` | The peer transport, which is gRPC over mutual TLS, and the authentication of peers |
 //! | `joining` | Joining a cluster |
+//! | `enrollment` | Carries the request with which a host without a certificate redeems an invitation |
 //! | `leader` | Runs an operation on the leader, whether local or remote |
 //! | `propose`, `read`, `change` | Those operations: proposals, linearizable reads and membership changes |
+//! | `commit_check` | Checks that this node can commit and is current |
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
+//! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
+//! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
 //! The response to a proposal is its position in the log, and the proposing node reads the outcome
@@ -41,6 +45,8 @@ mod node;
 
 mod joining;
 
+mod enrollment;
+
 mod leader;
 
 mod propose;
@@ -48,6 +54,8 @@ mod propose;
 mod admission;
 
 mod read;
+
+mod commit_check;
 
 mod handle;
 
@@ -58,6 +66,12 @@ mod member_registry;
 mod leader_contact;
 
 mod succession;
+
+mod peer_contact;
+
+mod replicas;
+
+mod vote_floor;
 
 mod discovery;
 
@@ -93,9 +107,11 @@ pub use certificates::{
     CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
 };
 pub use config::{LogPolicy, PeerSettings, RaftNodeConfig, Timing};
+pub use enrollment::{Enrollment, EnrollmentError, Inviter, connect_to_peer};
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
 pub use membership::Member;
+pub use network::{Connection, Incoming, Transport};
 pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, resolve_peer};
 pub use node::RaftNode;
 pub use peer_rpc::{NodeStatus, PeerService};

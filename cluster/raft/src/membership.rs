@@ -25,6 +25,8 @@ pub struct Member {
     pub lag: Option<u64>,
     /// Milliseconds since the member last responded. Only the leader knows this.
     pub since_contact_ms: Option<u64>,
+    /// Whether the member lacks entries and is not storing them. Only the leader knows this.
+    pub is_stalled: bool,
 }
 
 /// A learner with more lag is not promoted, because the cluster would have to wait for it.
@@ -37,6 +39,12 @@ impl Member {
     pub fn is_responsive(&self) -> bool {
         self.since_contact_ms
             .is_some_and(|since_contact_ms| since_contact_ms <= UNRESPONSIVE_AFTER_MS)
+    }
+
+    /// Returns whether this member prevents a new node from using `address`. An unresponsive member
+    /// yields its address to the node that replaces it.
+    pub fn holds_address(&self, address: &str, replaced_node_id: u64) -> bool {
+        self.address == address && (self.node_id != replaced_node_id || self.is_responsive())
     }
 
     /// Returns whether the member's lag is small enough for promotion.
@@ -57,7 +65,22 @@ impl RaftNode {
     /// must exceed every ID that the cluster has used.
     pub async fn add_learner(&self, node_id: u64, address: &str) -> Result<(), ChangeError> {
         let address = address.to_owned();
-        let add = peer::AddLearner { node_id, address };
+        let add = peer::AddLearner { node_id, address, ..peer::AddLearner::default() };
+        self.change(Change::AddLearner(add)).await
+    }
+
+    /// Adds a learner that has redeemed an invitation and is not running yet, so that no node that
+    /// starts sooner can make its ID unusable. [`add_learner`](Self::add_learner) admits it once it
+    /// runs. It may take the address of the unresponsive voter `replaces_node_id`, which is 0 for
+    /// none.
+    pub async fn add_invited(
+        &self,
+        node_id: u64,
+        address: &str,
+        replaces_node_id: u64,
+    ) -> Result<(), ChangeError> {
+        let address = address.to_owned();
+        let add = peer::AddLearner { node_id, address, is_invited: true, replaces_node_id };
         self.change(Change::AddLearner(add)).await
     }
 
@@ -135,15 +158,17 @@ impl RaftNode {
                 }),
             };
             let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
-            let lag = metrics.replication.is_some();
+            let is_leading = metrics.replication.is_some();
+            let is_lag_known = is_leading && !self.replicas.is_reverted(*node_id, metrics.vote);
             Member {
                 node_id: *node_id,
                 address: node.peer_address.clone(),
                 is_voter: membership.voter_ids().any(|voter| voter == *node_id),
                 is_leader: metrics.current_leader == Some(*node_id),
                 matched_index,
-                lag: lag.then(|| next(last).saturating_sub(next(matched_index))),
+                lag: is_lag_known.then(|| next(last).saturating_sub(next(matched_index))),
                 since_contact_ms,
+                is_stalled: is_leading && self.replicas.is_stalled(*node_id, metrics.vote),
             }
         };
         membership.nodes().map(member).collect()

@@ -24,6 +24,10 @@ mod convert;
 
 mod outcome;
 
+mod pipeline;
+
+mod transport;
+
 #[cfg(test)]
 mod tests;
 
@@ -37,7 +41,9 @@ pub(crate) use envelope::ANY_NODE;
 pub(crate) use listener::{Listener, bind};
 pub(crate) use outcome::outcome_message;
 pub(crate) use peer::peer_client::PeerClient;
+pub(crate) use pipeline::Sent;
 pub(crate) use service::Service;
+pub use transport::{Connection, Incoming, Transport};
 
 /// The generated messages and service; see `peer.proto` for each field.
 #[allow(clippy::too_many_lines)]

@@ -14,7 +14,6 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_store::{
     FailStop, LogStatus, StateReader, StateStore, Store, StoreError, StoreOptions, TypeConfig,
 };
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -30,12 +29,15 @@ use crate::error::RaftNodeError;
 use crate::leader_contact::LeaderContact;
 use crate::member_registry::MemberRegistry;
 use crate::monitor::{self, leadership_of};
-use crate::network::{Channels, Dialer, Listener, Network, bind};
+use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
+use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
+use crate::replicas::{Replicas, watch_replication};
 use crate::status::PeerStatus;
 use crate::succession::watch_leader;
 use crate::version::run_auto_finalize;
+use crate::vote_floor::VoteFloor;
 
 /// openraft with this crate's type configuration.
 pub(crate) type Raft = openraft::Raft<TypeConfig, StateStore>;
@@ -57,6 +59,8 @@ pub struct RaftNode {
     /// The known members and their addresses.
     pub(crate) registry: Arc<MemberRegistry>,
     pub(crate) leader_contact: LeaderContact,
+    pub(crate) replicas: Arc<Replicas>,
+    pub(crate) vote_floor: Arc<VoteFloor>,
     /// Tracks whether another process has this node's identity.
     pub(crate) duplicate_detector: DuplicateDetector,
     /// The result of reporting this node's address to the cluster.
@@ -89,7 +93,7 @@ struct PeerSetup {
     certificates: Arc<CertificateStore>,
     channels: Arc<Channels>,
     registry: Arc<MemberRegistry>,
-    listener: (TcpListener, SocketAddr),
+    listener: (Incoming, SocketAddr),
     address: String,
 }
 
@@ -112,6 +116,8 @@ impl RaftNode {
             Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
             None => None,
         };
+        let vote_floor = VoteFloor::open(&config.data_directory);
+        let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
         let store = open_store(&config).await?;
         let node_id = config.identity.node_id;
         let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
@@ -119,16 +125,18 @@ impl RaftNode {
             channels: peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone()),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
             registry: registry.unwrap_or_default(),
+            replicas: Arc::default(),
+            vote_floor: Arc::new(vote_floor),
         };
         let (log, state) = (store.log(), store.state());
-        let raft = match Raft::new(node_id, openraft, network, log, state).await {
+        let raft = match Raft::new(node_id, openraft, network.clone(), log, state).await {
             Ok(raft) => raft,
             Err(fatal) => {
                 close(store).await;
                 return Err(RaftNodeError::Consensus { reason: fatal.to_string() });
             }
         };
-        let (node, listener) = Self::assemble(config, raft, store, peer_setup);
+        let (node, listener) = Self::assemble(config, raft, store, peer_setup, network);
         let joined = match node.check_own_version() {
             Ok(()) => node.join(listener).await,
             Err(error) => Err(error),
@@ -137,11 +145,13 @@ impl RaftNode {
             node.shutdown().await;
             return Err(error);
         }
-        if node.channels.is_some() {
+        if let Some(channels) = node.channels.clone() {
             let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
             let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));
             let succession = tokio::spawn(watch_leader(Arc::downgrade(&node)));
-            node.monitors.lock().extend([discovery, renewal, succession]);
+            let contact = tokio::spawn(keep_in_contact(Arc::downgrade(&node), channels));
+            let replication = tokio::spawn(watch_replication(Arc::downgrade(&node)));
+            node.monitors.lock().extend([discovery, renewal, succession, contact, replication]);
         }
         if let Some(after) = node.config.finalize_after {
             let timer = run_auto_finalize(Arc::downgrade(&node), after);
@@ -155,11 +165,11 @@ impl RaftNode {
         raft: Raft,
         store: Store,
         peer_setup: Option<PeerSetup>,
-    ) -> (Arc<Self>, Option<(TcpListener, SocketAddr)>) {
+        network: Network,
+    ) -> (Arc<Self>, Option<(Incoming, SocketAddr)>) {
         let leadership = watch::channel(leadership_of(&raft.metrics().borrow_watched()));
         let (mut certificates, mut channels, mut listener) = (None, None, None);
         let (mut address, divergence_status) = (String::new(), Arc::default());
-        let mut registry = Arc::default();
         let mut monitors = monitor::spawn(&config, &raft, &store, leadership.0);
         if let Some(peer_setup) = peer_setup {
             monitors.push(tokio::spawn(peer_setup.certificates.clone().watch_files()));
@@ -177,7 +187,6 @@ impl RaftNode {
             monitors.push(tokio::spawn(watcher.run()));
             (certificates, channels) = (Some(peer_setup.certificates), Some(peer_setup.channels));
             (listener, address) = (Some(peer_setup.listener), peer_setup.address);
-            registry = peer_setup.registry;
         }
         let node = Arc::new(Self {
             reader: store.reader(),
@@ -186,7 +195,9 @@ impl RaftNode {
             changing: tokio::sync::Mutex::default(),
             channels,
             certificates,
-            registry,
+            registry: network.registry,
+            replicas: network.replicas,
+            vote_floor: network.vote_floor,
             leader_contact: LeaderContact::new(),
             duplicate_detector: DuplicateDetector::default(),
             address_report: AddressReport::default(),
@@ -318,9 +329,14 @@ impl PeerSetup {
             CertificateStore::open_renewed(&peers.certificates, data, identity, clock);
         let certificates = Arc::new(certificates.map_err(RaftNodeError::Certificates)?);
         let dialer = Dialer::new(peers.connect_from);
-        let dialer =
+        let mut dialer =
             dialer.map_err(|error| RaftNodeError::Resolver { reason: error.to_string() })?;
-        let listener = bind(peers.listen).await;
+        dialer.handshake_timeout = config.timing.handshake_timeout();
+        dialer.transport.clone_from(&config.transport);
+        let listener = match &config.transport {
+            Some(transport) => transport.listen(peers.listen).map(|it| (it, peers.listen)),
+            None => bind(peers.listen).await,
+        };
         let listener =
             listener.map_err(|source| RaftNodeError::Listen { address: peers.listen, source })?;
         let address = match peers.address.strip_suffix(":0") {

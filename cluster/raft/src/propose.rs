@@ -14,12 +14,14 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::type_config::async_runtime::watch::WatchReceiver;
+use openraft::{RaftMetrics, ServerState};
 use prost::Message;
 use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Command;
-use raftpool_store::Proposal;
+use raftpool_store::{Proposal, TypeConfig};
 use tokio::time::Instant;
 
 use crate::admission::Permit;
@@ -133,6 +135,7 @@ impl RaftNode {
         }
         match self.remote_leader() {
             None => {
+                self.wait_for_first_acknowledgement().await;
                 self.dry_run(proposal).await?;
                 self.write(proposal, permit, deadline).await
             }
@@ -143,6 +146,22 @@ impl RaftNode {
                 Err(ChangeError::NotLeader(format!("node {leader} is the leader")))
             }
         }
+    }
+
+    /// Waits briefly if this node has just been elected. openraft rejects writes until a majority has
+    /// responded to the new leader, and a follower's retry would cost another round trip.
+    async fn wait_for_first_acknowledgement(&self) {
+        let is_settled = |metrics: &RaftMetrics<TypeConfig>| {
+            metrics.state != ServerState::Leader
+                || metrics.last_quorum_acked.is_some()
+                || metrics.membership_config.voter_ids().eq([metrics.id])
+        };
+        if is_settled(&self.raft.metrics().borrow_watched()) {
+            return;
+        }
+        let wait = self.raft.wait(Some(self.config.timing.round_trip_max()));
+        // After a timeout, the write reports the reason.
+        let _ = wait.metrics(is_settled, "a majority has responded").await;
     }
 
     /// Writes a proposal to the log if this node is the leader.

@@ -1,8 +1,9 @@
 //! Replaces a leader whose process has exited, without waiting for its lease to expire.
 //!
 //! Missed heartbeats cannot distinguish a dead leader from a slow one, but a refused connection
-//! can: the host is up and nothing is listening. A follower that misses a heartbeat therefore
-//! connects to the leader. If the connection is refused, it ends the lease and requests pre-votes.
+//! can: the host is up and nothing is listening. A follower that misses a heartbeat, or whose stream
+//! of entries breaks, therefore connects to the leader.
+//! If the connection is refused, it ends the lease and requests pre-votes.
 //! These succeed only once a majority has ended the lease, so one follower's broken route causes no
 //! disruption. Safety does not depend on leases, because reads are confirmed by a majority.
 
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use openraft::raft::TransferLeaderRequest;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::node::RaftNode;
 
@@ -20,23 +21,24 @@ const ROUNDS: usize = 2;
 
 /// Monitors the leader until the node is dropped.
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
-    let mut ended_term = 0;
+    let (mut ended_term, mut is_broken) = (0, false);
     while let Some(node) = node.upgrade() {
-        let pause = node.check_leader(&mut ended_term).await;
+        let pause = node.check_leader(&mut ended_term, is_broken).await;
+        let broken = node.leader_contact.broken.clone();
         drop(node);
-        sleep(pause).await;
+        is_broken = timeout(pause, broken.notified()).await.is_ok();
     }
 }
 
 impl RaftNode {
     /// Starts a succession if the leader has exited, at most once per term. Returns the delay until
     /// the next check.
-    async fn check_leader(&self, ended_term: &mut u64) -> Duration {
+    async fn check_leader(&self, ended_term: &mut u64, is_broken: bool) -> Duration {
         let timing = self.config.timing;
         let heartbeat = Duration::from_millis(timing.heartbeat_ms);
         let (overdue, since_contact) =
             (heartbeat + heartbeat / 4, self.time_since_leader_contact());
-        if since_contact < overdue {
+        if since_contact < overdue && !is_broken {
             return overdue.saturating_sub(since_contact);
         }
         let term = self.leadership.borrow().term;
@@ -44,7 +46,7 @@ impl RaftNode {
             && term > *ended_term
             && since_contact < timing.leader_loss_timeout()
             && channels.is_connection_refused(&address).await
-            && self.time_since_leader_contact() >= since_contact
+            && (is_broken || self.time_since_leader_contact() >= since_contact)
         {
             tracing::info!(leader, "connection refused by the leader's address");
             *ended_term = term;
@@ -53,8 +55,8 @@ impl RaftNode {
         heartbeat
     }
 
-    /// Ends the leader's lease and stands for election. Voters take turns in ID order to avoid a
-    /// split vote.
+    /// Ends the leader's lease and stands for election. Voters take turns, the highest ID first:
+    /// it wins if several stand in the same term, as happens when a turn is shorter than a round trip.
     async fn start_succession(&self, leader: u64) {
         let metrics = self.raft.metrics();
         let (vote, voters): (_, Vec<u64>) = {
@@ -71,7 +73,7 @@ impl RaftNode {
             return;
         }
         let turn = Duration::from_millis(self.config.timing.election_timeout_ms / 8);
-        for voter in voters.iter().cycle().take(ROUNDS * voters.len()) {
+        for voter in voters.iter().rev().cycle().take(ROUNDS * voters.len()) {
             sleep(turn).await;
             if metrics.borrow_watched().vote != vote {
                 return;

@@ -190,6 +190,7 @@ mod tests {
             is_leader: node_id == 1,
             matched_index: None,
             lag: None,
+            is_stalled: false,
             since_contact_ms: None,
         }
     }

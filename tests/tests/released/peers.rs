@@ -354,6 +354,10 @@ fn check_sent_requests(peers: &RecordedPeers) -> Result<()> {
         for name in ["raftpool-protocol", "raftpool-cluster"] {
             ensure!(call.headers.get(name) == recorded.get(name), "{call:?}");
         }
+        // A ping only opens the connection, so the release need not know it.
+        if call.method == "Ping" {
+            continue;
+        }
         call.decode(&peers.schema)?;
         if call.method != "AppendEntries" {
             continue;

@@ -8,7 +8,7 @@ use super::{Result, rejected};
 use crate::leader::ChangeError;
 use crate::node::RaftNode;
 
-/// Time allowed for the new leader to take over.
+/// Time allowed for the new leader to take over, in addition to an ordinary election.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum lag of a transfer target, in entries. This many replicate almost immediately.
 const SUCCESSOR_LAG_MAX: u64 = 100;
@@ -26,7 +26,9 @@ impl RaftNode {
             return true;
         }
         match self.successor() {
-            Some(successor) => self.transfer_here(successor).await.is_ok(),
+            Some(successor) => {
+                self.transfer_here(successor).await.is_ok() || self.remote_leader().is_some()
+            }
             None => false,
         }
     }
@@ -58,12 +60,19 @@ impl RaftNode {
             return Ok(());
         }
         self.wait_for_successor(to).await?;
+        let term = self.leadership.borrow().term;
         let triggered = self.raft.trigger().transfer_leader(to).await;
         triggered.map_err(|fatal| ChangeError::Unknown(fatal.to_string()))?;
         let mut leadership = self.leadership.clone();
-        let taken = leadership.wait_for(|known| known.leader_id == Some(to));
-        match tokio::time::timeout(TRANSFER_TIMEOUT, taken).await {
-            Ok(Ok(_)) => Ok(()),
+        let taken = leadership.wait_for(|known| known.term > term && known.leader_id.is_some());
+        // If the target's election fails, the election timers decide.
+        let timeout = TRANSFER_TIMEOUT + self.config.timing.leader_loss_timeout();
+        match tokio::time::timeout(timeout, taken).await {
+            Ok(Ok(known)) if known.leader_id == Some(to) => Ok(()),
+            // The caller repeats the request with the new leader.
+            Ok(Ok(_)) => {
+                Err(ChangeError::NotLeader(format!("another node was elected before node {to}")))
+            }
             _ => Err(ChangeError::Unknown(format!(
                 "leadership transfer to node {to} was requested but has not completed"
             ))),

@@ -4,21 +4,29 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::{Stream, StreamExt, stream};
+use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
+use super::pipeline::{Pipeline, Sent};
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::member_registry::MemberRegistry;
+use crate::replicas::Replicas;
+use crate::vote_floor::VoteFloor;
 
 /// Minimum timeout for replicating entries, which can take longer than a heartbeat.
 const ENTRIES_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a snapshot waits for an unreachable member, since openraft logs every failed attempt.
+/// It is limited because the waiting snapshot keeps its files and grows old.
+const SNAPSHOT_WAIT_MAX: Duration = Duration::from_secs(600);
 
 /// Creates clients for peers.
 #[derive(Clone)]
@@ -27,6 +35,8 @@ pub(crate) struct Network {
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) snapshot_bytes_per_second: u64,
     pub(crate) registry: Arc<MemberRegistry>,
+    pub(crate) replicas: Arc<Replicas>,
+    pub(crate) vote_floor: Arc<VoteFloor>,
 }
 
 /// A client for one peer.
@@ -36,11 +46,15 @@ pub(crate) struct Client {
     address: String,
     /// The channel for `append_entries`, which carries both entries and heartbeats.
     purpose: Purpose,
+    /// Whether the peer has offered `StreamEntries`. An error resets it, because the peer may have
+    /// been rolled back to an older release.
+    can_stream: bool,
 }
 
 impl Network {
     fn client(&self, target: u64, node: &PoolNode, purpose: Purpose) -> Client {
-        Client { network: self.clone(), target, address: node.peer_address.clone(), purpose }
+        let address = node.peer_address.clone();
+        Client { network: self.clone(), target, address, purpose, can_stream: false }
     }
 }
 
@@ -86,7 +100,68 @@ impl Client {
         // Report every failure as unreachable, so that openraft backs off and retries.
         call.await.map_err(|error| Unreachable::new(&error))
     }
+
+    /// Returns the next result for the requests from `input` and whether more may follow, or `None`
+    /// after the last one. Requests are sent one at a time until the peer offers a stream.
+    async fn next_result(
+        &mut self,
+        pipeline: &mut Option<Pipeline>,
+        input: &mut stream::Fuse<impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin>,
+        option: RPCOption,
+    ) -> Result<Option<(StreamAppendResult<TypeConfig>, bool)>, RPCError<TypeConfig>> {
+        let pipeline = match pipeline {
+            Some(pipeline) => pipeline,
+            None => {
+                let Some(request) = input.next().await else {
+                    return Ok(None);
+                };
+                let sent = Sent::of(&request);
+                if let Some(result) = self.network.replicas.answer_probe(self.target, sent) {
+                    return Ok(Some((result, false)));
+                }
+                if !self.can_stream {
+                    let response = RaftNetworkV2::append_entries(self, request, option).await?;
+                    return self.admit(sent, response).map(Some);
+                }
+                let (address, timeout) = (self.address(), option.hard_ttl().max(ENTRIES_TIMEOUT));
+                let opened = Pipeline::open(self.channels()?, (self.target, &address), timeout);
+                let mut opened = opened.await.map_err(|error| Unreachable::new(&error))?;
+                opened.send(&request);
+                pipeline.insert(opened)
+            }
+        };
+        let next = pipeline.next(self.channels()?, input).await;
+        let next = next.map_err(|error| Unreachable::new(&error))?;
+        next.map(|(sent, response)| self.admit(sent, response)).transpose()
+    }
+
+    /// Converts a response for openraft, unless the peer has lost entries and must not count yet.
+    fn admit(
+        &self,
+        sent: Sent,
+        response: AppendEntriesResponse<TypeConfig>,
+    ) -> Result<(StreamAppendResult<TypeConfig>, bool), RPCError<TypeConfig>> {
+        let is_complete = matches!(response, AppendEntriesResponse::Success);
+        let is_heartbeat = self.purpose == Purpose::Control;
+        // `admit` never passes a conflict at the start of the log, on which the conversion panics.
+        match self.network.replicas.admit(self.target, sent, &response, is_heartbeat) {
+            true => Ok((response.into_stream_result(sent.previous, sent.last), is_complete)),
+            false => Err(Unreachable::from_string("the node has lost acknowledged entries").into()),
+        }
+    }
+
+    /// Encodes a request for votes. A candidate votes for itself, so its vote floor applies.
+    fn vote_message(
+        &self,
+        request: &VoteRequest<TypeConfig>,
+    ) -> Result<peer::VoteRequest, Unreachable<TypeConfig>> {
+        self.network.vote_floor.check(request.last_log_id).map_err(Unreachable::from_string)?;
+        Ok(convert::vote_message(request))
+    }
 }
+
+type AppendResults<'s> =
+    BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 fn invalid_response(status: Status) -> RPCError<TypeConfig> {
     Unreachable::from_string(status.message()).into()
@@ -106,7 +181,31 @@ impl RaftNetworkV2<TypeConfig> for Client {
         };
         let message = convert::append_message(&request);
         let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);
-        convert::append_response(response.await?).map_err(invalid_response)
+        let response = response.await?;
+        self.can_stream = response.can_stream && self.purpose == Purpose::Replication;
+        convert::append_response(response).map_err(invalid_response)
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<AppendResults<'s>, RPCError<TypeConfig>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
+    {
+        let results =
+            stream::unfold(Some((self, None, input.fuse(), option)), |state| async move {
+                let (client, mut pipeline, mut input, option) = state?;
+                let next = client.next_result(&mut pipeline, &mut input, option.clone()).await;
+                let next = next.transpose()?;
+                client.can_stream &= next.is_ok();
+                let continues = matches!(next, Ok((_, true)));
+                let result = next.map(|(result, _)| result);
+                Some((result, continues.then_some((client, pipeline, input, option))))
+            });
+        let results: AppendResults<'s> = Box::pin(results);
+        Box::pin(std::future::ready(Ok(results)))
     }
 
     async fn vote(
@@ -114,9 +213,11 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
+        let (ttl, message) = (option.hard_ttl(), self.vote_message(&request)?);
         let response = self.call(Purpose::Control, ttl, message, PeerClient::vote);
-        convert::vote_response(&response.await?).map_err(invalid_response)
+        let response = convert::vote_response(&response.await?).map_err(invalid_response)?;
+        self.network.replicas.record_vote(self.target, &request, &response);
+        Ok(response)
     }
 
     // openraft's default implementation would grant the vote on the peer's behalf.
@@ -125,7 +226,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let (ttl, message) = (option.hard_ttl(), convert::vote_message(&request));
+        let (ttl, message) = (option.hard_ttl(), self.vote_message(&request)?);
         let response = self.call(Purpose::Control, ttl, message, PeerClient::pre_vote);
         convert::vote_response(&response.await?).map_err(invalid_response)
     }
@@ -139,14 +240,13 @@ impl RaftNetworkV2<TypeConfig> for Client {
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let channels = self.channels()?;
         let bytes_per_second = self.network.snapshot_bytes_per_second;
-        let address = self.address();
-        let sent = snapshot::send(
-            channels,
-            (self.target, &address),
-            &vote,
-            snapshot.snapshot,
-            bytes_per_second,
-        );
+        let sent = async {
+            let reachable = channels.wait_reachable(self.target);
+            let _ = tokio::time::timeout(SNAPSHOT_WAIT_MAX, reachable).await;
+            let address = self.address();
+            let peer = (self.target, address.as_str());
+            snapshot::send(channels, peer, &vote, snapshot.snapshot, bytes_per_second).await
+        };
         tokio::select! {
             closed = cancel => Err(closed.into()),
             sent = sent => match sent {

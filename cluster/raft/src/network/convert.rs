@@ -81,7 +81,7 @@ pub(super) fn append_response_message(
         AppendEntriesResponse::Conflict => AppendResult::Conflict(true),
         AppendEntriesResponse::HigherVote(vote) => AppendResult::HigherVote(vote_bytes(vote)),
     };
-    peer::AppendEntriesResponse { result: Some(result) }
+    peer::AppendEntriesResponse { result: Some(result), can_stream: true }
 }
 
 pub(super) fn append_response(
@@ -159,6 +159,7 @@ pub(crate) fn member_message(member: &Member) -> peer::Member {
         silent_ms: member.since_contact_ms,
         lag: member.lag,
         is_leader: member.is_leader,
+        is_stalled: member.is_stalled,
     }
 }
 
@@ -171,6 +172,7 @@ pub(crate) fn member_of(message: peer::Member) -> Member {
         since_contact_ms: message.silent_ms,
         lag: message.lag,
         is_leader: message.is_leader,
+        is_stalled: message.is_stalled,
     }
 }
 

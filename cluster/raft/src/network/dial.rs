@@ -4,7 +4,7 @@
 //! service name such as `_raftpool._tcp.node-2.pool.example`, whose SRV records give the host and
 //! port. Names are resolved for every connection, so a node that moves is found again.
 //!
-//! Results from DNS and the hosts file are cached for only two seconds. This includes negative
+//! A name in the hosts file is never looked up in DNS. Results from DNS and the hosts file are cached for only two seconds. This includes negative
 //! responses, which zones may allow to be cached for an hour. While a name does not resolve, the
 //! last address that accepted a connection is used.
 
@@ -12,19 +12,22 @@ use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
-use hickory_resolver::TokioResolver;
 use hickory_resolver::config::ResolverConfig;
 use hickory_resolver::net::NetError;
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
-use hickory_resolver::proto::rr::{RData, RecordType};
+use hickory_resolver::proto::op::Query;
+use hickory_resolver::proto::rr::{Name, RData, RecordType};
+use hickory_resolver::{Hosts, TokioResolver};
 use parking_lot::Mutex;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::Instant;
 
-/// Timeout per IP address. A reachable host responds to the first packet within this time.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+use super::{Connection, Transport};
+use crate::Timing;
+
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long DNS responses and the host's resolver files are cached. Connections are made in bursts,
 /// which then share one lookup.
@@ -93,7 +96,7 @@ pub(crate) enum DialError {
     NoAddress { name: String },
     #[error("cannot connect to {address}")]
     Connect {
-        address: SocketAddr,
+        address: String,
         #[source]
         source: io::Error,
     },
@@ -124,19 +127,30 @@ pub async fn resolve_peer(address: &str) -> Result<Vec<SocketAddr>, ResolvePeerE
     }
 }
 
+/// The sources of addresses. hickory can read the hosts file itself, but then still waits for the
+/// name server's response for the other address family.
+#[derive(Clone)]
+struct Resolver {
+    hosts: Arc<Hosts>,
+    dns: TokioResolver,
+}
+
 /// Creates a resolver from the current contents of the host's resolver files.
-type ResolverFactory = Box<dyn Fn() -> Result<TokioResolver, NetError> + Send + Sync>;
+type ResolverFactory = Box<dyn Fn() -> Result<Resolver, NetError> + Send + Sync>;
 
 /// Opens TCP connections to peers.
 pub(crate) struct Dialer {
     create_resolver: ResolverFactory,
     /// The resolver and its creation time. A resolver reads the host's files only once and caches
     /// responses for their full TTL, so it is replaced periodically.
-    resolver: Mutex<(TokioResolver, Instant)>,
+    resolver: Mutex<(Resolver, Instant)>,
     /// The last address that accepted a connection, by name, as a fallback when resolution fails.
     /// This is safe because the peer must still authenticate.
     last_connected: Mutex<HashMap<String, SocketAddr>>,
     connect_from: Option<IpAddr>,
+    /// Timeout per IP address.
+    pub(crate) handshake_timeout: Duration,
+    pub(crate) transport: Option<Arc<dyn Transport>>,
 }
 
 impl Dialer {
@@ -151,7 +165,8 @@ impl Dialer {
                 let config = ResolverConfig::from_parts(None, Vec::new(), Vec::new());
                 TokioResolver::builder_with_config(config, TokioRuntimeProvider::default())
             });
-            builder.build()
+            let hosts = Arc::new(Hosts::from_system().unwrap_or_default());
+            Ok(Resolver { hosts, dns: builder.build()? })
         };
         Self::with_resolver(Box::new(system_resolver), connect_from)
     }
@@ -165,12 +180,14 @@ impl Dialer {
             create_resolver,
             last_connected: Mutex::default(),
             connect_from,
+            handshake_timeout: Timing::default().handshake_timeout(),
+            transport: None,
         })
     }
 
     /// Returns the resolver, replacing it if it is older than `CACHE_TTL`. If the host's files
     /// cannot be read, the previous resolver is kept.
-    fn resolver(&self) -> TokioResolver {
+    fn resolver(&self) -> Resolver {
         let mut resolver = self.resolver.lock();
         if resolver.1.elapsed() >= CACHE_TTL
             && let Ok(new) = (self.create_resolver)()
@@ -178,6 +195,15 @@ impl Dialer {
             *resolver = (new, Instant::now());
         }
         resolver.0.clone()
+    }
+
+    /// Connects over the configured transport, or else over TCP.
+    pub(crate) async fn open(&self, name: &str) -> Result<Box<dyn Connection>, DialError> {
+        let Some(transport) = &self.transport else {
+            return Ok(Box::new(self.dial(name).await?));
+        };
+        let connected = self.with_handshake_timeout(transport.connect(name)).await;
+        connected.map_err(|source| DialError::Connect { address: name.to_owned(), source })
     }
 
     /// Connects to the first resolved address that accepts a connection.
@@ -194,11 +220,13 @@ impl Dialer {
                     self.last_connected.lock().insert(name.to_owned(), address);
                     return Ok(stream);
                 }
-                Err(source) => failure = DialError::Connect { address, source },
+                Err(source) => {
+                    failure = DialError::Connect { address: address.to_string(), source }
+                }
             }
         }
         // The records may be stale, so make the next attempt resolve again.
-        self.resolver().clear_cache();
+        self.resolver().dns.clear_cache();
         Err(failure)
     }
 
@@ -215,14 +243,19 @@ impl Dialer {
         if let Ok(address) = host.parse::<IpAddr>() {
             return Ok(vec![SocketAddr::new(address, port)]);
         }
-        let found = with_resolve_timeout(host, self.resolver().lookup_ip(host)).await?;
+        let Resolver { hosts, dns } = self.resolver();
+        let listed = listed_addresses(&hosts, host);
+        if !listed.is_empty() {
+            return Ok(listed.into_iter().map(|address| SocketAddr::new(address, port)).collect());
+        }
+        let found = with_resolve_timeout(host, dns.lookup_ip(host)).await?;
         Ok(found.iter().map(|address| SocketAddr::new(address, port)).collect())
     }
 
     /// Resolves a service's hosts, ordered by priority and then by descending weight.
     async fn addresses_of_service(&self, name: &str) -> Result<Vec<SocketAddr>, DialError> {
         let found =
-            with_resolve_timeout(name, self.resolver().lookup(name, RecordType::SRV)).await?;
+            with_resolve_timeout(name, self.resolver().dns.lookup(name, RecordType::SRV)).await?;
         let mut services: Vec<_> = found
             .answers()
             .iter()
@@ -256,11 +289,29 @@ impl Dialer {
         {
             socket.bind(SocketAddr::new(from, 0))?;
         }
-        let connecting = tokio::time::timeout(CONNECT_TIMEOUT, socket.connect(address));
-        let stream = connecting.await.map_err(|_| io::ErrorKind::TimedOut)??;
+        let stream = self.with_handshake_timeout(socket.connect(address)).await?;
         stream.set_nodelay(true)?;
         Ok(stream)
     }
+
+    async fn with_handshake_timeout<T>(
+        &self,
+        connect: impl Future<Output = io::Result<T>>,
+    ) -> io::Result<T> {
+        let connected = tokio::time::timeout(self.handshake_timeout, connect).await;
+        connected.map_err(|_| io::ErrorKind::TimedOut)?
+    }
+}
+
+/// Returns a name's addresses in the hosts file, IPv6 first as from DNS.
+fn listed_addresses(hosts: &Hosts, host: &str) -> Vec<IpAddr> {
+    let Ok(name) = Name::from_ascii(host) else {
+        return Vec::new();
+    };
+    let lookups = [RecordType::AAAA, RecordType::A]
+        .map(|kind| hosts.lookup_static_host(&Query::query(name.clone(), kind)));
+    let records = lookups.iter().flatten().flat_map(|lookup| lookup.answers());
+    records.filter_map(|record| record.data.ip_addr()).collect()
 }
 
 async fn with_resolve_timeout<T>(
@@ -278,13 +329,11 @@ async fn with_resolve_timeout<T>(
 #[cfg(test)]
 mod tests {
     use std::net::Ipv4Addr;
-    use std::sync::Arc;
 
-    use hickory_resolver::Hosts;
     use hickory_resolver::config::{ConnectionConfig, NameServerConfig, ProtocolConfig};
     use hickory_resolver::proto::op::{Message, MessageType, OpCode, ResponseCode};
+    use hickory_resolver::proto::rr::Record;
     use hickory_resolver::proto::rr::rdata::{A, SOA, SRV};
-    use hickory_resolver::proto::rr::{Name, Record};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::{TcpListener, UdpSocket};
 
@@ -345,11 +394,10 @@ mod tests {
             let server = NameServerConfig::new(name_server.ip(), true, vec![connection]);
             let config = ResolverConfig::from_parts(None, Vec::new(), vec![server]);
             let provider = TokioRuntimeProvider::default();
-            let mut resolver = TokioResolver::builder_with_config(config, provider).build()?;
+            let dns = TokioResolver::builder_with_config(config, provider).build()?;
             let mut read = Hosts::default();
             read.read_hosts_conf(hosts.lock().as_bytes()).unwrap();
-            resolver.set_hosts(Arc::new(read));
-            Ok(resolver)
+            Ok(Resolver { hosts: Arc::new(read), dns })
         };
         Dialer::with_resolver(Box::new(create_resolver), connect_from).unwrap()
     }
@@ -467,6 +515,16 @@ mod tests {
         advance_time(CACHE_TTL).await;
         dialer.dial(&name).await.unwrap();
         after.accept().await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn hosts_file_needs_no_name_server() {
+        let silent = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let hosts = HostsFile::new(Mutex::new("127.0.0.1 node-2.pool.example\n".into()));
+        let dialer = dialer_with_hosts(silent.local_addr().unwrap(), None, hosts);
+        let address = listener([127, 0, 0, 1], 2).await;
+        let name = format!("Node-2.pool.example:{}", address.port());
+        assert_eq!(greeting_of(&dialer, &name).await.0, 2);
     }
 
     #[tokio::test]

@@ -2,7 +2,7 @@
 //!
 //! | call | who |
 //! |---|---|
-//! | status | every certificate of the cluster that is not revoked |
+//! | status, ping | every certificate of the cluster that is not revoked |
 //! | admit, and what consensus needs | all but those that were members once; an id that this node does not know only while it hears no leader that it knows |
 //! | propose, read index, change members, ask, renew | members |
 
@@ -16,8 +16,9 @@ use crate::member_registry::MemberStatus;
 use crate::node::RaftNode;
 
 /// Authorizes calls. It holds only a weak reference to the node.
+#[derive(Clone)]
 pub(super) struct Gate {
-    node: Weak<RaftNode>,
+    pub(super) node: Weak<RaftNode>,
 }
 
 /// The node and the calling member. The error is `ChangeError::NotLeader` if this node does not

@@ -3,16 +3,15 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinHandle;
-use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use tonic::service::interceptor::InterceptedService;
@@ -22,9 +21,11 @@ use tonic::{Request, Status};
 
 use super::peer::peer_server::PeerServer;
 use super::service::Service;
-use super::{MESSAGE_BYTES_MAX, envelope};
+use super::{Connection, Incoming, MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
+use crate::enrollment::{self, Accepted};
+use crate::node::RaftNode;
 
 /// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -43,16 +44,24 @@ pub(crate) struct Listener {
 }
 
 /// Binds `address`, and returns the listener with its actual address.
-pub(crate) async fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
+pub(crate) async fn bind(address: SocketAddr) -> io::Result<(Incoming, SocketAddr)> {
     let listener = TcpListener::bind(address).await?;
     let address = listener.local_addr()?;
-    Ok((listener, address))
+    let incoming = stream::poll_fn(move |context| {
+        listener.poll_accept(context).map(|accepted| {
+            Some(accepted.map(|(socket, from)| {
+                let _ = socket.set_nodelay(true);
+                (Box::new(socket) as Box<dyn Connection>, from)
+            }))
+        })
+    });
+    Ok((Box::pin(incoming), address))
 }
 
 impl Listener {
     /// Starts serving peers.
     pub(crate) fn serve(
-        (listener, address): (TcpListener, SocketAddr),
+        (listener, address): (Incoming, SocketAddr),
         identity: Identity,
         certificates: Arc<CertificateStore>,
         service: Service,
@@ -60,6 +69,7 @@ impl Listener {
         let closing = CancellationToken::new();
         let (accepted, connections) = mpsc::channel(16);
         let accept = Acceptor {
+            node: service.node(),
             certificates,
             capacity: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
             accepted,
@@ -123,6 +133,7 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
 }
 
 struct Acceptor {
+    node: Weak<RaftNode>,
     certificates: Arc<CertificateStore>,
     capacity: Arc<Semaphore>,
     accepted: mpsc::Sender<PeerStream>,
@@ -130,17 +141,18 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    async fn run(self, listener: TcpListener) {
+    async fn run(self, mut listener: Incoming) {
         let this = Arc::new(self);
         loop {
             let Ok(capacity) = this.capacity.clone().acquire_owned().await else {
                 return;
             };
-            match listener.accept().await {
-                Ok((socket, from)) => {
+            match listener.next().await {
+                None => return,
+                Some(Ok((socket, from))) => {
                     tokio::spawn(this.clone().authenticate(socket, from, capacity));
                 }
-                Err(error) => {
+                Some(Err(error)) => {
                     tracing::warn!(%error, "cannot accept a peer connection");
                     tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
@@ -152,16 +164,24 @@ impl Acceptor {
     /// from the cluster's CA.
     async fn authenticate(
         self: Arc<Self>,
-        socket: TcpStream,
+        socket: Box<dyn Connection>,
         from: SocketAddr,
         capacity: OwnedSemaphorePermit,
     ) {
-        let _ = socket.set_nodelay(true);
-        let acceptor = TlsAcceptor::from(self.certificates.current().server.clone());
-        let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(socket));
+        let handshake = enrollment::accept(socket, &self.certificates);
+        let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake);
         let handshake = self.closing.run_until_cancelled(handshake).await;
         let stream = match handshake {
-            Some(Ok(Ok(stream))) => stream,
+            Some(Ok(Ok(Accepted::Peer(stream)))) => stream,
+            Some(Ok(Ok(Accepted::Joining(stream)))) => {
+                let served = enrollment::serve(stream, &self.node);
+                if let Some(Err(error)) = self.closing.run_until_cancelled(served).await {
+                    tracing::debug!(%from, %error, "cannot serve a joining host");
+                }
+                return;
+            }
+            // Followers and health checks connect only to see whether the port is open.
+            Some(Ok(Err(error))) if error.kind() == io::ErrorKind::UnexpectedEof => return,
             Some(Ok(Err(error))) => {
                 tracing::info!(%from, %error, "peer TLS handshake failed");
                 return;
@@ -199,7 +219,7 @@ pub(super) struct PeerInfo {
 
 /// An authenticated peer connection. I/O fails once the listener is closed.
 struct PeerStream {
-    stream: TlsStream<TcpStream>,
+    stream: TlsStream<Box<dyn Connection>>,
     peer_info: PeerInfo,
     closing: Pin<Box<WaitForCancellationFutureOwned>>,
     _permit: OwnedSemaphorePermit,

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use openraft::raft::AppendEntriesResponse;
+use futures_util::{StreamExt, stream};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::storage::Snapshot;
-use raftpool_store::Vote;
+use raftpool_ledger::cluster::BoxStream;
+use raftpool_store::{TypeConfig, Vote};
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
 use super::channels::RpcResult;
@@ -24,6 +26,10 @@ impl Service {
     pub(crate) fn new(node: &Arc<RaftNode>) -> Self {
         Self { gate: Gate::new(node) }
     }
+
+    pub(super) fn node(&self) -> std::sync::Weak<RaftNode> {
+        self.gate.node.clone()
+    }
 }
 
 #[async_trait]
@@ -35,17 +41,54 @@ impl Peer for Service {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::append_request(request.into_inner())?;
         check_vote_owner(&request.vote, caller)?;
+        // A request without entries follows an entry that this node has acknowledged.
+        let acknowledged = request.prev_log_id.filter(|_| request.entries.is_empty());
+        let committed = request.leader_commit;
         let response = node.raft.append_entries(request).await.map_err(stopped)?;
+        if let (AppendEntriesResponse::Conflict, Some(acknowledged)) = (&response, acknowledged) {
+            node.raise_vote_floor(acknowledged, committed).await;
+        }
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             node.record_leader_contact(caller.node_id);
         }
         Ok(Response::new(convert::append_response_message(&response)))
     }
 
+    type StreamEntriesStream = BoxStream<Result<peer::AppendEntriesResponse, Status>>;
+
+    async fn stream_entries(
+        &self,
+        request: Request<Streaming<peer::AppendEntriesRequest>>,
+    ) -> RpcResult<Self::StreamEntriesStream> {
+        let (node, caller) = self.gate.authorize_consensus(&request)?;
+        let (metadata, extensions, messages) = request.into_parts();
+        let state = (self.gate.clone(), Request::from_parts(metadata, extensions, ()), messages);
+        let requests = stream::unfold(state, |(gate, call, mut messages)| async move {
+            let request = next_append_request(&gate, &call, &mut messages).await?;
+            Some((request, (gate, call, messages)))
+        });
+        let (results, node) = (node.raft.stream_append(requests), Arc::downgrade(&node));
+        Ok(Response::new(Box::pin(results.map(move |result| {
+            let response = AppendEntriesResponse::from(result.map_err(stopped)?);
+            if !matches!(response, AppendEntriesResponse::HigherVote(_))
+                && let Some(node) = node.upgrade()
+            {
+                node.record_leader_contact(caller.node_id);
+            }
+            Ok(convert::append_response_message(&response))
+        }))))
+    }
+
+    async fn ping(&self, request: Request<peer::PingRequest>) -> RpcResult<peer::PingResponse> {
+        self.gate.authorize_status(&request)?;
+        Ok(Response::new(peer::PingResponse {}))
+    }
+
     async fn vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::vote_request(request.get_ref())?;
         check_vote_owner(&request.vote, caller)?;
+        node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
         let response = node.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(convert::vote_response_message(&response)))
     }
@@ -54,6 +97,7 @@ impl Peer for Service {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::vote_request(request.get_ref())?;
         check_vote_owner(&request.vote, caller)?;
+        node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
         let response = node.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(convert::vote_response_message(&response)))
     }
@@ -212,6 +256,21 @@ impl Peer for Service {
         };
         Ok(Response::new(peer::RenewResponse { result: Some(result) }))
     }
+}
+
+/// Reads the next request of a stream. Each is authorized anew, because the caller may be removed or
+/// revoked during the call. A rejection ends the call, and the leader's next call learns the reason.
+async fn next_append_request(
+    gate: &Gate,
+    call: &Request<()>,
+    messages: &mut Streaming<peer::AppendEntriesRequest>,
+) -> Option<AppendEntriesRequest<TypeConfig>> {
+    let message = messages.message().await.transpose()?;
+    let (node, caller) = gate.authorize_consensus(call).ok()?;
+    let message = message.inspect_err(|_| node.leader_contact.broken.notify_one()).ok()?;
+    let request = convert::append_request(message).ok()?;
+    check_vote_owner(&request.vote, caller).ok()?;
+    Some(request)
 }
 
 /// Checks that the caller is the leader or candidate that `vote` names.

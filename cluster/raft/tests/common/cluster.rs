@@ -17,6 +17,7 @@ use raftpool_raft::{
 };
 use tempfile::TempDir;
 
+use super::network::Network;
 use super::{IDENTITY, credited, summary};
 
 pub const DEADLINE: Duration = Duration::from_secs(60);
@@ -105,12 +106,14 @@ pub struct Nodes {
     pub seeds: Vec<String>,
     /// Adjusts the configuration of nodes started from now on.
     pub adjust: fn(&mut RaftNodeConfig),
+    /// Replaces loopback.
+    network: Option<Arc<Network>>,
 }
 
 /// RocksDB aborts a process that exits while its background threads still run.
 impl Drop for Nodes {
     fn drop(&mut self) {
-        if std::thread::panicking() {
+        if std::thread::panicking() || self.running.is_empty() {
             return;
         }
         let shut_down = async {
@@ -135,6 +138,7 @@ impl Nodes {
             advertised_addresses: BTreeMap::new(),
             seeds: Vec::new(),
             adjust: |_| {},
+            network: None,
         }
     }
 
@@ -144,7 +148,21 @@ impl Nodes {
     }
 
     pub async fn form_with(ids: &[u64], adjust: fn(&mut RaftNodeConfig)) -> Self {
+        Self::form_from(Self::new(), ids, adjust).await
+    }
+
+    /// Forms a cluster on paused time. The test must end with `stop_all`.
+    pub async fn form_on(
+        network: &Arc<Network>,
+        ids: &[u64],
+        adjust: fn(&mut RaftNodeConfig),
+    ) -> Self {
         let mut nodes = Self::new();
+        nodes.network = Some(network.clone());
+        Self::form_from(nodes, ids, adjust).await
+    }
+
+    async fn form_from(mut nodes: Self, ids: &[u64], adjust: fn(&mut RaftNodeConfig)) -> Self {
         nodes.adjust = adjust;
         for id in ids {
             nodes.start(*id).await;
@@ -193,6 +211,9 @@ impl Nodes {
             authority: None,
             connect_from: None,
         });
+        if let Some(network) = &self.network {
+            network.attach(&mut config);
+        }
         (self.adjust)(&mut config);
         config
     }
@@ -227,6 +248,12 @@ impl Nodes {
     /// Stops a node without notifying its peers.
     pub async fn stop(&mut self, id: u64) {
         self.running.remove(&id).unwrap().shutdown().await;
+    }
+
+    pub async fn stop_all(&mut self) {
+        while let Some((_, node)) = self.running.pop_first() {
+            node.shutdown().await;
+        }
     }
 
     pub fn get(&self, id: u64) -> Arc<RaftNode> {

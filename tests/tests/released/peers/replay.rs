@@ -121,7 +121,9 @@ impl Replay {
         let reply = self.try_send(call).await?;
         let response = reply.map_err(|status| anyhow!("{}: {status:?}", call.method))?;
         let output = self.peers.schema.method(&call.method)?.output();
-        Ok(DynamicMessage::decode(output, response.0.as_slice())?)
+        let mut response = DynamicMessage::decode(output, response.0.as_slice())?;
+        response.take_unknown_fields().for_each(drop);
+        Ok(response)
     }
 
     /// Replays the exchange at a position, and returns the recorded and the current response.

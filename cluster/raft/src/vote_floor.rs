@@ -1,0 +1,105 @@
+//! Keeps a node that has lost acknowledged entries from electing a leader that lacks them.
+//!
+//! Guarantee P1: a committed entry survives elections because a voter rejects candidates whose log
+//! is behind its own. A node that returns with an older copy of its data no longer has the log that
+//! it acknowledged. A heartbeat names the last acknowledged entry, so the node can store that position
+//! as a floor. Until its log has reached the floor again, it supports no candidate below it,
+//! including itself. The `replicas` module is the leader's side.
+
+use std::fs::File;
+use std::io::ErrorKind::{NotADirectory, NotFound};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use parking_lot::Mutex;
+use raftpool_store::{LogId, decode_log_id, encode_log_id};
+
+use crate::node::RaftNode;
+
+const FILE: &str = "vote-floor";
+
+/// The log position that a candidate must have reached, and its copy in the data directory.
+#[derive(Debug)]
+pub(crate) struct VoteFloor {
+    directory: PathBuf,
+    /// Locked while the file is written, so that a floor in memory is always durable.
+    floor: Mutex<Option<LogId>>,
+}
+
+impl VoteFloor {
+    /// Reads the floor, if the node was stopped before it had caught up.
+    pub(crate) fn open(directory: &Path) -> Result<Self, String> {
+        let path = directory.join(FILE);
+        let floor = match std::fs::read(&path) {
+            Ok(bytes) => decode_log_id("vote floor", &bytes).map(Some).map_err(|it| it.to_string()),
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(None),
+            Err(error) => Err(error.to_string()),
+        };
+        let floor = floor.map_err(|cause| format!("cannot read {}: {cause}", path.display()))?;
+        Ok(Self { directory: directory.to_owned(), floor: Mutex::new(floor) })
+    }
+
+    /// Checks that this node may support a candidate whose log ends at `last`.
+    pub(crate) fn check(&self, last: Option<LogId>) -> Result<(), String> {
+        match *self.floor.lock() {
+            Some(floor) if last < Some(floor) => Err(format!(
+                "this node has lost acknowledged entries, and the candidate lacks entry {}",
+                floor.index()
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Raises the floor to cover `acknowledged`. Blocks until it is durable.
+    fn raise(&self, acknowledged: LogId, committed: Option<LogId>) -> io::Result<()> {
+        let mut floor = self.floor.lock();
+        if *floor >= Some(acknowledged) {
+            return Ok(());
+        }
+        // The node may have acknowledged more to an earlier leader than this one knows.
+        let raised = committed.map_or(acknowledged, |committed| committed.max(acknowledged));
+        *floor = Some(raised);
+        tracing::warn!(
+            acknowledged_index = acknowledged.index(),
+            "this node has lost entries that it acknowledged, as if started from an older copy of \
+             its data; it catches up once the other voters are reachable, or after `raftpool \
+             cluster transfer` if the leader runs an older version"
+        );
+        let temporary = self.directory.join(FILE).with_extension("new");
+        let mut file = File::create(&temporary)?;
+        file.write_all(&encode_log_id(&raised))?;
+        file.sync_all()?;
+        std::fs::rename(temporary, self.directory.join(FILE))?;
+        File::open(&self.directory)?.sync_all()
+    }
+}
+
+impl RaftNode {
+    /// Records that the leader holds an acknowledgement for an entry that this node does not have.
+    pub(crate) async fn raise_vote_floor(&self, acknowledged: LogId, committed: Option<LogId>) {
+        let (floor, fail_stop) = (self.vote_floor.clone(), self.fail_stop.clone());
+        let raised = tokio::task::spawn_blocking(move || {
+            if let Err(error) = floor.raise(acknowledged, committed) {
+                fail_stop.trip(&format!("cannot write {FILE} in the data directory: {error}"));
+            }
+        });
+        // Fails only if the runtime is shutting down.
+        let _ = raised.await;
+    }
+
+    /// Removes the floor once this node's own log enforces it.
+    pub(crate) async fn lift_vote_floor(&self, applied: Option<LogId>) {
+        let VoteFloor { directory, floor } = &*self.vote_floor;
+        let reached = floor.try_lock().and_then(|floor| *floor).filter(|it| Some(*it) <= applied);
+        if reached.is_none() || self.flush_log().await.is_err() {
+            return;
+        }
+        let mut floor = floor.lock();
+        if *floor == reached {
+            *floor = None;
+            // A file that remains is lifted again after the next start.
+            let _ = std::fs::remove_file(directory.join(FILE));
+            tracing::info!("this node has recovered the entries that it had lost");
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! A simulated network with delay and partitions, for tests on paused time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_raft::{Connection, Incoming, RaftNodeConfig, Transport};
+use raftpool_store::Fault;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, duplex, split};
+use tokio::sync::{mpsc, watch};
+use tokio::time::{Instant, sleep, sleep_until};
+
+const BUFFER_BYTES: usize = 64 << 10;
+const FSYNC: Duration = Duration::from_millis(2);
+
+type Backlog = mpsc::UnboundedSender<Box<dyn Connection>>;
+
+pub struct Network {
+    round_trip: Duration,
+    /// The listening nodes by port.
+    listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
+    /// Pairs of nodes between which nothing is delivered.
+    cut: watch::Sender<BTreeSet<(u64, u64)>>,
+}
+
+impl Network {
+    pub fn new(round_trip: Duration) -> Arc<Self> {
+        Arc::new(Self { round_trip, listeners: Mutex::default(), cut: watch::Sender::default() })
+    }
+
+    /// Puts a node on this network, and gives it a disk that follows the paused clock.
+    pub fn attach(self: &Arc<Self>, config: &mut RaftNodeConfig) {
+        let host = Arc::new(Host { network: self.clone(), id: config.identity.node_id });
+        config.transport = Some(host.clone());
+        config.fault = Some(host);
+    }
+
+    /// Silently holds all traffic between `node` and each of `others`.
+    pub fn cut(&self, node: u64, others: &[u64]) {
+        let pairs = others.iter().flat_map(|&other| [(node, other), (other, node)]);
+        self.cut.send_modify(|cut| cut.extend(pairs));
+    }
+
+    pub fn heal(&self) {
+        self.cut.send_replace(BTreeSet::new());
+    }
+
+    async fn wait_open(&self, link: (u64, u64)) {
+        self.cut.subscribe().wait_for(|cut| !cut.contains(&link)).await.unwrap();
+    }
+
+    /// Delivers one direction of a connection, including its end.
+    async fn deliver(
+        self: Arc<Self>,
+        link: (u64, u64),
+        mut from: impl AsyncRead + Unpin,
+        mut to: impl AsyncWrite + Unpin,
+    ) {
+        let (sender, mut receiver) = mpsc::unbounded_channel();
+        let delay = self.round_trip / 2;
+        let read = async move {
+            let mut buffer = vec![0; BUFFER_BYTES];
+            loop {
+                let length = from.read(&mut buffer).await.unwrap_or(0);
+                let sent = sender.send((Instant::now() + delay, buffer[..length].to_vec()));
+                if length == 0 || sent.is_err() {
+                    return;
+                }
+            }
+        };
+        let write = async move {
+            while let Some((due, bytes)) = receiver.recv().await {
+                sleep_until(due).await;
+                self.wait_open(link).await;
+                if to.write_all(&bytes).await.is_err() {
+                    return;
+                }
+            }
+            let _ = to.shutdown().await;
+        };
+        tokio::join!(read, write);
+    }
+}
+
+struct Host {
+    network: Arc<Network>,
+    id: u64,
+}
+
+impl Transport for Host {
+    fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Connection>>> {
+        Box::pin(async move {
+            let network = &self.network;
+            let port: u16 = address.rsplit_once(':').unwrap().1.parse().unwrap();
+            let listener = || network.listeners.lock().unwrap().get(&port).cloned();
+            let (target, _) = listener().ok_or(io::ErrorKind::ConnectionRefused)?;
+            network.wait_open((self.id, target)).await;
+            sleep(network.round_trip).await;
+            let ((own, near), (far, theirs)) = (duplex(BUFFER_BYTES), duplex(BUFFER_BYTES));
+            let accepted = listener().unwrap().1.send(Box::new(theirs));
+            accepted.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+            let (near, far) = (split(near), split(far));
+            tokio::spawn(network.clone().deliver((self.id, target), near.0, far.1));
+            tokio::spawn(network.clone().deliver((target, self.id), far.0, near.1));
+            Ok(Box::new(own) as Box<dyn Connection>)
+        })
+    }
+
+    fn listen(&self, address: SocketAddr) -> io::Result<Incoming> {
+        let (backlog, mut accepted) = mpsc::unbounded_channel();
+        self.network.listeners.lock().unwrap().insert(address.port(), (self.id, backlog));
+        Ok(Box::pin(futures_util::stream::poll_fn(move |context| {
+            accepted.poll_recv(context).map(|connection| Some(Ok((connection?, address))))
+        })))
+    }
+}
+
+impl Fault for Host {
+    fn simulated_sync(&self) -> Option<BoxFuture<'static, ()>> {
+        Some(Box::pin(async { sleep(FSYNC).await }))
+    }
+}

@@ -1,0 +1,179 @@
+//! Nodes in different regions. Time is simulated, so a duration counts round trips and timers, and
+//! does not depend on the machine.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use raftpool_ledger::Cluster;
+use raftpool_raft::RaftNodeConfig;
+use tokio::time::{Instant, sleep};
+
+use crate::common::cluster::{Nodes, default_timing, propose_with_retry, wait_credited};
+use crate::common::network::Network;
+use crate::common::{assert_one_credited, batch, credit};
+
+const ROUND_TRIP: Duration = Duration::from_millis(100);
+/// Long enough for every connection to be opened.
+const SETTLING: Duration = Duration::from_secs(3);
+
+async fn form(round_trip: Duration, adjust: fn(&mut RaftNodeConfig)) -> (Nodes, Arc<Network>) {
+    let network = Network::new(round_trip);
+    let nodes = Nodes::form_on(&network, &[1, 2, 3], adjust).await;
+    sleep(SETTLING).await;
+    (nodes, network)
+}
+
+/// Returns the time until both other nodes have committed a batch.
+async fn time_to_commit_without(nodes: &Nodes, gone: u64, sequence: u64) -> Duration {
+    let started = Instant::now();
+    let others = nodes.all().filter(|node| node.identity().node_id != gone);
+    let batch = batch(sequence);
+    join_all(others.map(|node| propose_with_retry(node, &batch))).await;
+    started.elapsed()
+}
+
+#[tokio::test(start_paused = true)]
+async fn busy_follower_commits_in_two_and_a_half_round_trips() {
+    let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
+    let follower = &nodes.get(nodes.follower().await);
+    let timed = |sequence: u32| async move {
+        sleep(Duration::from_millis(17) * sequence).await;
+        let started = Instant::now();
+        assert_one_credited(&credit(follower, sequence.into()).await.unwrap());
+        started.elapsed()
+    };
+    let slowest = join_all((1..=40).map(timed)).await.into_iter().max().unwrap();
+    assert!(slowest <= ROUND_TRIP * 5 / 2, "{slowest:?}");
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn killed_leader_is_replaced_within_eight_round_trips() {
+    let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
+    // The pause must not grow with the length of the log.
+    let first = nodes.get(1);
+    join_all((1..=500).map(|sequence| credit(&first, sequence))).await;
+    for sequence in 501..=506 {
+        let leader = nodes.leader().await;
+        nodes.stop(leader).await;
+        let pause = time_to_commit_without(&nodes, leader, sequence).await;
+        assert!(pause <= 8 * ROUND_TRIP, "{pause:?} in round {sequence}");
+        nodes.start(leader).await;
+        sleep(SETTLING).await;
+    }
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_leader_is_replaced_within_fifteen_round_trips() {
+    let (mut nodes, network) = form(ROUND_TRIP, default_timing).await;
+    for sequence in 1..=6 {
+        let leader = nodes.leader().await;
+        network.cut(leader, &[1, 2, 3]);
+        let pause = time_to_commit_without(&nodes, leader, sequence).await;
+        assert!(pause <= 15 * ROUND_TRIP, "{pause:?} in round {sequence}");
+        network.heal();
+        sleep(SETTLING).await;
+    }
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn catch_up_does_not_wait_for_each_response() {
+    let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
+    let (leader, follower) = (nodes.get(nodes.leader().await), nodes.follower().await);
+    nodes.stop(follower).await;
+    join_all((1..2_000).map(|sequence| credit(&leader, sequence))).await;
+    let last = credit(&leader, 2_000).await.unwrap().index;
+    let follower = nodes.start(follower).await;
+    wait_credited(&follower, 1).await;
+    assert!(follower.lag() > 0 || follower.status().applied_index >= Some(last));
+    let started = Instant::now();
+    wait_credited(&follower, 2_000).await;
+    // One request at a time would take 32 round trips.
+    assert!(started.elapsed() <= 5 * ROUND_TRIP, "{:?}", started.elapsed());
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn transfer_to_a_restarted_node_takes_one_election() {
+    let (mut nodes, _) = form(Duration::from_millis(120), default_timing).await;
+    for _ in 0..6 {
+        let (leader, target) = (nodes.get(nodes.leader().await), nodes.follower().await);
+        nodes.stop(target).await;
+        nodes.start(target).await;
+        sleep(Duration::from_millis(800)).await;
+        let term = leader.leadership().term;
+        leader.transfer(target).await.unwrap();
+        assert_eq!((nodes.leader().await, leader.leadership().term), (target, term + 1));
+        sleep(SETTLING).await;
+    }
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn very_distant_nodes_work_with_the_advised_timeout() {
+    let advised = |config: &mut RaftNodeConfig| config.timing.election_timeout_ms = 3 * 360;
+    let (mut nodes, _) = form(Duration::from_millis(360), advised).await;
+    let follower = nodes.get(nodes.follower().await);
+    let term = follower.leadership().term;
+    for sequence in 1..=20 {
+        assert_one_credited(&credit(&follower, sequence).await.unwrap());
+    }
+    assert_eq!(follower.leadership().term, term);
+    let leader = nodes.leader().await;
+    nodes.stop(leader).await;
+    time_to_commit_without(&nodes, leader, 21).await;
+    nodes.stop_all().await;
+}
+
+/// Collects the messages that the default log filter shows.
+#[derive(Clone, Default)]
+struct Log(Arc<Mutex<Vec<String>>>);
+
+impl tracing::Subscriber for Log {
+    fn enabled(&self, metadata: &tracing::Metadata<'_>) -> bool {
+        let is_openraft = metadata.target().starts_with("openraft");
+        let level = if is_openraft { tracing::Level::ERROR } else { tracing::Level::INFO };
+        metadata.is_event() && *metadata.level() <= level
+    }
+
+    fn event(&self, event: &tracing::Event<'_>) {
+        event.record(&mut |field: &tracing::field::Field, value: &dyn std::fmt::Debug| {
+            if field.name() == "message" {
+                self.0.lock().unwrap().push(format!("{value:?}"));
+            }
+        });
+    }
+
+    fn new_span(&self, _: &tracing::span::Attributes<'_>) -> tracing::Id {
+        tracing::Id::from_u64(1)
+    }
+
+    fn record(&self, _: &tracing::Id, _: &tracing::span::Record<'_>) {}
+    fn record_follows_from(&self, _: &tracing::Id, _: &tracing::Id) {}
+    fn enter(&self, _: &tracing::Id) {}
+    fn exit(&self, _: &tracing::Id) {}
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_node_logs_one_line_when_a_follower_goes_and_one_when_it_returns() {
+    let log = Log::default();
+    let _guard = tracing::subscriber::set_default(log.clone());
+    let take = || std::mem::take(&mut *log.0.lock().unwrap());
+    let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
+    let (leader, follower) = (nodes.get(nodes.leader().await), nodes.follower().await);
+    nodes.stop(follower).await;
+    take();
+    for sequence in 1..=10 {
+        credit(&leader, sequence).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+    }
+    assert_eq!(take(), ["peer is unreachable"; 2]);
+    nodes.start(follower).await;
+    sleep(SETTLING).await;
+    let lines = Vec::from_iter(take().into_iter().filter(|line| line.contains("peer")));
+    assert_eq!(lines, ["peer is reachable again"; 2]);
+    nodes.stop_all().await;
+}
