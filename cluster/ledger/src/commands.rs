@@ -93,9 +93,13 @@ commands! { (draft, settings, command)
     BeginAnew(reason) "begin_anew" 3 => restore::begin(draft, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(draft, command);
     AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
-        11 if command.settings.as_deref().is_some_and(sales::settings::is_configured) =>
+        11 if command.settings.as_deref().is_some_and(sales::settings::is_configured),
+        12 if crate::coin::registry::sets_default(command) =>
         crate::coin::registry::add(draft, command);
     MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(draft, settings, command);
+    InviteNode(reason) "invite_node" 12 => crate::node_invitations::invite(draft, command);
+    RedeemNodeInvitation "redeem_node_invitation" 12 =>
+        crate::node_invitations::redeem(draft, command);
     SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
         crate::branding::set(draft, command);
 
@@ -220,6 +224,8 @@ pub(crate) fn coin_for(body: &Body, requested: CoinId) -> CoinId {
         | Body::RewindTime(_)
         | Body::AddCoin(_)
         | Body::SetBranding(_)
+        | Body::InviteNode(_)
+        | Body::RedeemNodeInvitation(_)
         | Body::RegisterUser(_)
         | Body::CreateUser(_)
         | Body::ManageUser(_)
@@ -273,9 +279,12 @@ const fn newest(versions: &[u32]) -> u32 {
 }
 
 /// Dispatches a command to its handler. Until the pool has settings, only the bootstrap commands,
-/// which set the version and the settings, are accepted.
+/// which set the version, the default coin and the settings, are accepted.
 pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, CommandError> {
-    let is_bootstrap = matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_));
+    let is_bootstrap = match body {
+        Body::AddCoin(command) => crate::coin::registry::sets_default(command),
+        _ => matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_)),
+    };
     let settings = match draft.get(&key::settings())? {
         None if !is_bootstrap => return Err(Rejection::NoSettings.into()),
         settings => settings.unwrap_or_default(),

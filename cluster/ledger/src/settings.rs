@@ -23,7 +23,8 @@ pub const WINDOW_MILLI_MAX: u32 = 100_000;
 /// Highest configurable ruin probability of the reserve, in millionths.
 pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
 
-const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
+/// The names of the networks in the ledger.
+pub const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
 
 pub(crate) fn change(
     draft: &mut Draft<'_>,

@@ -4,7 +4,7 @@ mod accounts;
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::coin::{CoinId, CoinState};
+use raftpool_ledger::coin::{Coin, CoinId, CoinState};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{StateError, compose, verify};
@@ -128,13 +128,41 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
         (2, "other", "OTH", "coin"),
         (3, "monero", "OTH", "coin"),
         (3, "other", "XEL", "coin"),
-        (1, "other", "OTH", "id"),
+        (0, "other", "OTH", "id"),
+        (1, "other", "OTH", "coin"),
         (3, "Other", "OTH", "name"),
     ] {
         let coin = CoinDefinition { id, name: name.into(), symbol: symbol.into(), ..sample_coin() };
         ledger.assert_invalid(add_coin(coin, sample_coin_settings()), field);
     }
     assert_eq!(ledger.view().coins().unwrap().len(), 2);
+}
+
+#[test]
+fn new_ledger_can_choose_its_default_coin_once() {
+    let (state, author) = (MemoryState::default(), "test".into());
+    let mut ledger = TestLedger { state, author, now_ms: 1, index: 0, coin: FIRST };
+    ledger.apply_ok(finalize_version(1));
+    ledger.assert_rejected(add_coin(sample_coin(), sample_coin_settings()), Rejection::NoSettings);
+    let monero = CoinDefinition { id: FIRST.number(), ..sample_coin() };
+    ledger.assert_invalid(add_coin(monero.clone(), sample_settings()), "payout_payees_max");
+    assert_eq!(ledger.view().coins().unwrap(), [Coin::default()]);
+
+    let closed = Settings { registration: Registration::Closed.into(), ..sample_coin_settings() };
+    let add = add_coin(monero.clone(), closed.clone());
+    assert_eq!(raftpool_ledger::version_needed(&add), 12);
+    ledger.apply_ok(add.clone());
+    ledger.apply_ok(add);
+    assert_eq!(ledger.view().coins().unwrap(), [Coin::from_definition(&monero).unwrap()]);
+    assert_eq!(ledger.view().pool_settings().unwrap(), closed);
+    assert!(ledger.view().operators_need_second_factor(&closed).unwrap());
+
+    let other = CoinDefinition { name: "other".into(), symbol: "OTH".into(), ..monero };
+    ledger.assert_invalid(add_coin(other, sample_coin_settings()), "coin");
+    ledger.assert_invalid(change_settings(sample_settings()), "payout_payees_max");
+    let xelis = CoinDefinition { id: SECOND.number(), ..Coin::default().to_definition() };
+    ledger.apply_ok(add_coin(xelis, sample_settings()));
+    assert_eq!(both(&ledger, |view| Ok(view.currency()?.decimals())), [12, 8]);
 }
 
 #[test]

@@ -198,8 +198,8 @@ impl LedgerView<'_> {
         let budgets =
             self.page_rev(recent, RETAINED_PAYOUTS, |_, payout| Ok(payout.pool_fee_budget_atomic))?;
         let sum_atomic = budgets.into_iter().fold(0, u64::saturating_add);
-        // One whole coin, the default coin's minimum, can be months of fees in a more valuable coin.
-        let min_atomic = match self.coin_id().is_default() {
+        // One whole coin, the minimum for XELIS, can be months of fees in a more valuable coin.
+        let min_atomic = match self.coin_params()?.is_some_and(|it| it.is_implicit()) {
             true => self.currency()?.one_atomic(),
             false => settings.payout_threshold_atomic,
         };

@@ -68,8 +68,9 @@ pub struct CoinParams {
 }
 
 impl CoinParams {
-    /// The parameters of the default coin, XELIS. They are not stored in any record but are part of
-    /// the format, because every released ledger was computed with them.
+    /// The parameters of XELIS, the default coin unless the ledger was created with another. They
+    /// are not stored in any record but are part of the format, because every released ledger was
+    /// computed with them.
     pub const DEFAULT: Self = Self {
         id: CoinId::DEFAULT,
         currency: Currency::new("XEL", 8).expect("a valid symbol"),
@@ -79,6 +80,12 @@ impl CoinParams {
         open_payouts_max: 1,
         network_blocks_kept: 17_280,
     };
+
+    /// Returns whether this is [`Self::DEFAULT`], which released formats assume when they name no
+    /// coin.
+    pub fn is_implicit(&self) -> bool {
+        *self == Self::DEFAULT
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -16,11 +16,18 @@ const COINS_MAX: usize = 16;
 pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
 const OPEN_PAYOUTS_LIMIT: u32 = 64;
 
-/// Adds a coin with its initial settings. Idempotent.
+/// Returns whether the command chooses the default coin of a new ledger.
+pub(crate) fn sets_default(command: &AddCoin) -> bool {
+    command.coin.as_ref().is_some_and(|coin| coin.id == CoinId::DEFAULT.number())
+}
+
+/// Adds a coin with its initial settings. Idempotent. In a ledger without settings, and therefore
+/// without funds, the coin can replace the implicit default coin.
 pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, CommandError> {
     let definition = command.coin.clone().unwrap_or_default();
     let coin = check(&definition)?;
-    let coins = draft.view().coins()?;
+    let is_new_ledger = draft.get(&key::settings())?.is_none();
+    let coins = if is_new_ledger { Vec::new() } else { draft.view().coins()? };
     if coins.contains(&coin) {
         return Ok(Outcome::Done);
     }
@@ -44,6 +51,9 @@ pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, C
         reason: command.reason.clone(),
         replaces: None,
     };
+    if is_new_ledger {
+        draft.coin = coin.params;
+    }
     draft.in_coin(coin.params.id, |draft| settings::change(draft, &first_settings))
 }
 
@@ -52,7 +62,7 @@ fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
     let CoinDefinition { name, display_name, .. } = definition;
     let income_atomic = definition.expected_income_max_atomic;
     let rules = [
-        ("id", (2..=255).contains(&definition.id), "2 to 255"),
+        ("id", (1..=255).contains(&definition.id), "1 to 255"),
         (
             "name",
             (1..=24).contains(&name.len()) && name.bytes().all(is_name_part),
@@ -96,9 +106,12 @@ impl LedgerView<'_> {
 
     /// Returns all coins in the order in which they were added, starting with the default coin.
     pub fn coins(&self) -> ViewResult<Vec<Coin>> {
-        let mut coins = vec![Coin::default()];
+        let mut coins = Vec::new();
         for definition in self.load(key::coins())?.unwrap_or_default().coins {
             coins.push(Coin::from_definition(&definition).ok_or_else(|| damaged("coin"))?);
+        }
+        if coins.first().is_none_or(|first| !first.params.id.is_default()) {
+            coins.insert(0, Coin::default());
         }
         Ok(coins)
     }
@@ -111,10 +124,7 @@ impl LedgerView<'_> {
 
     /// Returns the parameters of this view's coin, or `None` if it has not been added.
     pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
-        match self.coin_id().is_default() {
-            true => Ok(Some(CoinParams::DEFAULT)),
-            false => Ok(self.coin()?.map(|coin| coin.params)),
-        }
+        Ok(self.coin()?.map(|coin| coin.params))
     }
 
     /// Returns the currency of this view's coin. Fails if the coin has not been added.

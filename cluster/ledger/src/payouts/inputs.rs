@@ -80,7 +80,7 @@ pub(super) fn bind(
 }
 
 fn check_inputs(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> {
-    if draft.coin.id.is_default() {
+    if draft.coin.is_implicit() {
         return Err(invalid("inputs", "must be empty: this coin has nonces"));
     }
     if inputs.len() > INPUTS_MAX || BTreeSet::from_iter(inputs).len() < inputs.len() {
