@@ -86,13 +86,12 @@ async fn list(
     let selection = match (search, operators > Some(0), pending > Some(0)) {
         ("", true, false) => Selection::Operators,
         ("", false, true) => Selection::Pending,
-        (_, false, false) if search.contains(':') => {
-            let address = admin.issuer.canonical_address(search);
-            Selection::TrackingAddress(
-                address.map_err(|error| Problem::parameter("search", error))?,
-            )
-        }
-        (_, false, false) => Selection::NamePrefix(search.to_lowercase()),
+        (_, false, false) => match admin.issuer.canonical_address(search) {
+            Ok(address) => Selection::TrackingAddress(address),
+            // No name contains a colon.
+            Err(error) if search.contains(':') => return Err(Problem::parameter("search", error)),
+            Err(_) => Selection::NamePrefix(search.to_lowercase()),
+        },
         _ => {
             return Err(Problem::parameter(
                 "search",

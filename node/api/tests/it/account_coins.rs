@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::Registry;
-use raftpool_api::{CoinDeps, PoolMetadata, TokenIssuer};
+use raftpool_api::{AdminCoinDeps, AdminDeps, CoinDeps, PoolMetadata, TokenIssuer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{Settings, Share};
 use raftpool_ledger::testing;
@@ -15,6 +15,7 @@ use crate::browser::{Browser, PASSWORD};
 use crate::doubles::TestNodeInfo;
 use crate::incentives::{rules, set_rules};
 use crate::notifications::add_confirmed;
+use crate::socket::{AdminSocket, admin_coin_deps, admin_deps};
 use crate::support::{ALICE, NETWORK_DIFFICULTY, TestControl, TestIssuer, TestPool, decimal};
 
 const MONERO: CoinId = testing::SAMPLE_COIN;
@@ -128,6 +129,20 @@ async fn sessions_tokens_and_links_see_each_coin_under_its_prefix() -> Result<()
     }
     let wrong_coin_path = format!("{MONERO_ACCOUNT}/addresses/{ALICE}");
     farm.put(&wrong_coin_path, Value::Null).await?.expect(400)?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn user_search_finds_an_address_without_a_prefix() -> Result<()> {
+    let (pool, _) = setup().await?;
+    let issuer = Arc::new(MoneroIssuer(TestIssuer::second()));
+    let monero = AdminCoinDeps { issuer, ..admin_coin_deps(MONERO) };
+    let coins = vec![admin_coin_deps(CoinId::DEFAULT), monero];
+    let socket = AdminSocket::with(AdminDeps { coins, ..admin_deps(&pool.cluster) }).await?;
+    for search in [MONA, "fa"] {
+        let page = socket.get(&format!("/admin/v1/coins/monero/users?search={search}")).await?;
+        assert_eq!(page["items"][0]["name"], "farm", "{search}");
+    }
     Ok(())
 }
 
