@@ -175,7 +175,7 @@ impl LedgerMetrics {
         families.push(gauges(
             "raftpool_account_atomic",
             "Balance of each ledger account, in atomic units. The sum of income, deposits, \
-             reconciled, exchanged and expected equals the sum of all other accounts.",
+             reconciled, debt, exchanged and expected equals the sum of all other accounts.",
             accounts.map(|(name, amount)| ([("account", name)], amount as f64)),
         ));
     }

@@ -65,6 +65,27 @@ async fn earnings_sum_by_utc_day_and_24_hours_without_corrections() -> Result<()
 }
 
 #[tokio::test]
+async fn equation_in_the_help_of_the_account_metric_holds_with_a_debt() -> Result<()> {
+    let pool = single_miner_pool().await?;
+    earn(&pool, 1, 100_000)?;
+    pool.pay(1, &[(ALICE, 90_000)])?;
+    pool.confirm(1)?;
+    move_funds(&pool, Account::Mature, Account::FeesPplns, 50_000)?;
+    let text = pool.get("/metrics").await?.text().await?;
+    let help = text.lines().find(|line| line.starts_with("# HELP raftpool_account_atomic "));
+    let equation = help.and_then(|help| help.split_once("The sum of ")?.1.split_once(" equals"));
+    let sources = Vec::from_iter(equation.context("no equation")?.0.split([',', ' ']));
+    let samples = crate::metrics::parse(&text)?;
+    let terms = samples.iter().filter_map(|(series, value)| {
+        let account = series.strip_prefix("raftpool_account_atomic{")?.split('"').nth(1)?;
+        Some(if sources.contains(&account) { -value } else { *value })
+    });
+    assert!(samples["raftpool_account_atomic{account=\"debt\"}"] > 0.0);
+    assert_eq!(terms.sum::<f64>(), 0.0);
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()> {
     let pool = single_miner_pool().await?;
     earn(&pool, 1, 100_000)?;
