@@ -20,6 +20,7 @@ use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tokio::time::timeout;
 
 use crate::arguments::OutputFormat;
 use crate::coin_option::{Access, CoinOption};
@@ -109,7 +110,8 @@ impl AdminClient {
             .timeout(TIMEOUT)
             .build()
             .context("cannot create the admin socket client")?;
-        Ok(Self { http, socket, config_file: config_file.into(), coin: PoolCoin::default() })
+        let coin = config.raw.default_kind().coin().into();
+        Ok(Self { http, socket, config_file: config_file.into(), coin })
     }
 
     /// Returns a client for the coin that the operator selected. Prints a note to standard error if
@@ -118,7 +120,7 @@ impl AdminClient {
         let is_default = option.is_default(access);
         let coins = match self.coins().await {
             // The command's own request will report the failure, unless it works without a node.
-            Err(_) if is_default => Vec::new(),
+            Err(_) if is_default => vec![self.coin.clone()],
             coins => coins?,
         };
         let coin = option.select(&coins, access)?;
@@ -205,10 +207,15 @@ impl AdminClient {
         text: impl FnOnce(&T) -> String,
     ) -> anyhow::Result<()> {
         match output {
-            OutputFormat::Text => print!("{}", text(&self.get(endpoint).await?)),
+            OutputFormat::Text => self.print_report(&text(&self.get(endpoint).await?)),
             OutputFormat::Json => println!("{:#}", self.get_raw(&endpoint).await?),
         }
         Ok(())
+    }
+
+    /// Prints a text report about this client's coin.
+    pub(crate) fn print_report(&self, text: &str) {
+        print!("{}{text}", self.coin.heading());
     }
 
     /// Sends a POST request and parses the response.
@@ -246,18 +253,22 @@ impl AdminClient {
         }
     }
 
-    /// Streams a line-based response, passing each line to `on_line` as it arrives.
+    /// Streams a line-based response, passing each line to `on_line` as it arrives. The response may
+    /// take any time, as long as it makes progress.
     pub(crate) async fn get_lines<T>(
         &self,
         endpoint: &Get<T>,
         on_line: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
     ) -> anyhow::Result<()> {
-        let request = self.http.get(self.url_for(endpoint)?).timeout(SLOW_TIMEOUT);
-        let mut response = self.send(request).await?;
+        const STALLED: &str = "the node has stopped sending its response";
+        let request = self.http.get(self.url_for(endpoint)?).timeout(Duration::MAX);
+        let mut response = timeout(TIMEOUT, self.send(request)).await.context(STALLED)??;
         let mut buffer = Vec::new();
-        while let Some(chunk) =
-            response.chunk().await.map_err(|error| self.classify_error(error))?
-        {
+        loop {
+            let chunk = timeout(SLOW_TIMEOUT, response.chunk()).await.context(STALLED)?;
+            let Some(chunk) = chunk.map_err(|error| self.classify_error(error))? else {
+                return Ok(());
+            };
             buffer.extend_from_slice(&chunk);
             let Some(end) = buffer.iter().rposition(|byte| *byte == b'\n') else {
                 continue;
@@ -267,7 +278,6 @@ impl AdminClient {
             lines.lines().try_for_each(&mut *on_line)?;
             buffer.drain(..=end);
         }
-        Ok(())
     }
 
     fn url_for<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Url> {
@@ -388,6 +398,7 @@ mod tests {
     use raftpool_api::At;
     use raftpool_api::dto::admin::Verified;
     use serde_json::json;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     use super::*;
     use crate::formatting::error_chain;
@@ -401,6 +412,38 @@ mod tests {
             "cannot parse the response from /admin/v1/ledger/verify (check that the node runs the \
              same version as this binary): missing field `violations`"
         );
+    }
+
+    #[tokio::test]
+    async fn streamed_response_may_take_hours_while_it_makes_progress() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("admin.sock");
+        let listener = tokio::net::UnixListener::bind(&socket).unwrap();
+        let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
+        let (http, config_file, coin) =
+            (http.build().unwrap(), PathBuf::new(), PoolCoin::default());
+        let client = AdminClient { http, socket, config_file, coin };
+        let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
+        let serve = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.unwrap());
+            }
+            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 20\r\n\r\n").await.unwrap();
+            for _ in 0..4 {
+                stream.write_all(b"line\n").await.unwrap();
+                assert_eq!(received.recv().await.as_deref(), Some("line"));
+                tokio::time::pause();
+                tokio::time::advance(SLOW_TIMEOUT / 2).await;
+                tokio::time::resume();
+            }
+        };
+        let read = async move {
+            let mut on_line = |line: &str| Ok(sender.send(line.to_owned())?);
+            client.get_lines(&paths::EXPORT, &mut on_line).await.unwrap();
+        };
+        tokio::join!(serve, read);
     }
 
     #[test]

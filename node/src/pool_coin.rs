@@ -143,7 +143,19 @@ impl PoolCoin {
 
     /// Returns whether the API's nonces and topoheights are meaningful for this coin.
     pub(crate) fn shows_nonces(&self) -> bool {
-        self.is_default
+        self.is_xelis()
+    }
+
+    pub(crate) fn is_xelis(&self) -> bool {
+        self.name == Coin::default().name
+    }
+
+    /// Returns the first line of a text report, which is empty unless the pool has several coins.
+    pub(crate) fn heading(&self) -> String {
+        match self.is_one_of_several {
+            true => format!("coin: {}\n", self.name),
+            false => String::new(),
+        }
     }
 
     /// Returns this coin's term for a block's position in the chain.
@@ -166,14 +178,19 @@ impl PoolCoin {
     }
 }
 
-/// The default coin.
+/// XELIS as the only coin.
 impl Default for PoolCoin {
     fn default() -> Self {
-        let coin = Coin::default();
+        Self::from(&Coin::default())
+    }
+}
+
+impl From<&Coin> for PoolCoin {
+    fn from(coin: &Coin) -> Self {
         Self {
-            name: coin.name,
+            name: coin.name.clone(),
             currency: coin.params.currency,
-            is_default: true,
+            is_default: coin.params.id.is_default(),
             is_one_of_several: false,
         }
     }

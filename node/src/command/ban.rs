@@ -94,7 +94,7 @@ async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = client.select(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?;
     match args.output {
-        OutputFormat::Text => print!("{}", ban_listing(&all.value, now_ms())),
+        OutputFormat::Text => client.print_report(&ban_listing(&all.value, now_ms())),
         OutputFormat::Json => println!("{:#}", json!(all)),
     }
     Ok(())

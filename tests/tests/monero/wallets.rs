@@ -158,7 +158,7 @@ impl Setup {
         ensure_contains(&self.printed(&["block", "list-stray"], &[])?, note)?;
         ensure_contains(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
         let selected = self.printed(&["payout", "history"], &["--coin", "xelis"])?;
-        ensure!(selected == "no payouts\n", "{selected}");
+        ensure!(selected == "coin: xelis\nno payouts\n", "{selected}");
         Ok(())
     }
 

@@ -73,7 +73,7 @@ pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result
     sales.truncate(args.limit);
     match args.look.output {
         OutputFormat::Text if sales.is_empty() => println!("no sales"),
-        OutputFormat::Text => print!("{}", sales_table(&sales, client.coin(), now_ms())),
+        OutputFormat::Text => client.print_report(&sales_table(&sales, client.coin(), now_ms())),
         OutputFormat::Json => println!("{:#}", json!(sales)),
     }
     Ok(())

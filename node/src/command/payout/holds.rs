@@ -59,7 +59,9 @@ pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Resul
     }
     response.value.holds.items = all;
     match args.output {
-        OutputFormat::Text => print!("{}", hold_list(&response.value.holds.items, now_ms())),
+        OutputFormat::Text => {
+            client.print_report(&hold_list(&response.value.holds.items, now_ms()))
+        }
         OutputFormat::Json => println!("{:#}", json!(response)),
     }
     Ok(())

@@ -73,6 +73,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
     let paid = args.paid.iter().map(|transfer| transfer.to_request(coin));
     let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
     let findings = client.get(paths::RECONCILIATION).await?.value;
+    print!("{}", coin.heading());
     print_findings(&findings, coin);
     if !findings.problems.is_empty() {
         println!(

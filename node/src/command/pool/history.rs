@@ -38,7 +38,7 @@ pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::
     let entries = change_history(&changes, now_ms(), client.coin());
     let shown = entries.len().min(args.limit);
     match args.look.output {
-        OutputFormat::Text => entries[..shown].iter().for_each(|entry| print!("{entry}")),
+        OutputFormat::Text => client.print_report(&entries[..shown].concat()),
         OutputFormat::Json => println!("{:#}", json!(changes[..shown])),
     }
     if shown < entries.len() && matches!(args.look.output, OutputFormat::Text) {

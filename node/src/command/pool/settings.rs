@@ -30,6 +30,13 @@ const NEVER: &str = "never";
 pub(crate) struct ApplyArgs {
     /// Configuration file of the node, containing the new settings
     config: PathBuf,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+/// The options of every command that changes settings.
+#[derive(Debug, Args)]
+pub(super) struct Confirmation {
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
@@ -38,7 +45,30 @@ pub(crate) struct ApplyArgs {
     yes: bool,
     /// Show the changes, warnings and the estimated cost of incentives without applying anything
     #[arg(long)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
+}
+
+impl Confirmation {
+    /// Prompts unless `--yes` was given. Returns `false` for a dry run, and fails if the operator
+    /// declines.
+    pub(super) fn confirm(&self) -> anyhow::Result<bool> {
+        if self.dry_run {
+            println!("nothing was changed: this is a dry run");
+        } else if !self.yes && !prompt_confirmation()? {
+            bail!("nothing was changed");
+        }
+        Ok(!self.dry_run)
+    }
+
+    /// Returns a request that takes effect only while the settings are still `current`.
+    pub(super) fn request(&self, current: AdminSettings, new: AdminSettings) -> SettingsRequest {
+        SettingsRequest {
+            author: user_name(),
+            reason: reason(self.reason.as_deref(), "settings changed"),
+            settings: new,
+            replaces: Some(current),
+        }
+    }
 }
 
 pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
@@ -47,7 +77,7 @@ pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Resul
     let coin = client.coin();
     let response = client.get(paths::SETTINGS).await?;
     match args.output {
-        OutputFormat::Text => print!("{}", describe_current(response, coin)?),
+        OutputFormat::Text => client.print_report(&describe_current(response, coin)?),
         OutputFormat::Json => println!("{:#}", json!(response)),
     }
     Ok(())
@@ -57,36 +87,36 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
+    let client = client.select(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let coin = client.coin();
     let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
-    let configured = config.coin(Some(&coin.name))?.ledger_settings()?;
+    let coin_config = config.coin(Some(&coin.name))?;
+    let configured = coin_config.ledger_settings()?;
     let has_incentives = configured.incentives.is_some();
     let proposed = for_node(configured.into(), &current)?;
     let changes = difference(&current, &proposed, coin);
     print!("{changes}");
     let incentives_changed = proposed.0.get("incentives") != current.0.get("incentives");
-    if has_incentives && (incentives_changed || args.dry_run) {
+    if has_incentives && (incentives_changed || args.confirmation.dry_run) {
         forecast::print_estimate(&client, proposed.clone()).await?;
     }
     if changes.is_empty() {
         println!("nothing to change: the settings in {file} are already in effect");
         return Ok(());
     }
+    if coin_config.written_settings.is_empty() {
+        println!(
+            "warning: {file} has no settings, so this restores the defaults; to change one \
+             setting, use {}",
+            coin.command("pool set")
+        );
+    }
     review::warn(&client, &proposed).await;
-    if args.dry_run {
-        println!("nothing was changed: this is a dry run");
+    review::warn_about_panel_changes(&client, &proposed).await;
+    if !args.confirmation.confirm()? {
         return Ok(());
     }
-    if !args.yes && !prompt_confirmation()? {
-        bail!("nothing was changed");
-    }
-    let request = SettingsRequest {
-        author: user_name(),
-        reason: reason(args.reason.as_deref(), "settings changed"),
-        settings: proposed,
-        replaces: Some(current),
-    };
+    let request = args.confirmation.request(current, proposed);
     let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
     println!("applied the settings from {file} at log index {}", changed.index);
     Ok(())
@@ -103,7 +133,7 @@ fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Res
     Ok(proposed.with_newer_keys_from(current))
 }
 
-fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
+pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
     response.settings.context("the pool has no settings yet")
 }
 

@@ -51,7 +51,7 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
         }
     };
     match args.output {
-        OutputFormat::Text => print!("{text}"),
+        OutputFormat::Text => client.print_report(&text),
         OutputFormat::Json => println!("{response:#}"),
     }
     Ok(())
