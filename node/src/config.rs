@@ -32,6 +32,7 @@ mod reference;
 mod secrets;
 mod sections;
 mod settings;
+mod shared;
 mod stratum;
 mod test_modes;
 #[cfg(test)]
@@ -43,7 +44,6 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use raftpool_api::input::trimmed;
-use raftpool_chain::{Address, AddressError};
 
 use crate::system::now_ms;
 use certificate_check::CertificateProblem;
@@ -63,7 +63,7 @@ pub use environment::environment;
 pub(crate) use forms::case_insensitive;
 pub use gateways::GatewaysSection;
 pub use health::HealthSection;
-pub use init::{InitError, Membership, NewNode, NewWallet};
+pub use init::{Membership, NewNode, NewWallet};
 pub use location::LocationSection;
 pub use notifications::NoticesSection;
 pub use price::{PriceSection, PriceSource};
@@ -74,6 +74,7 @@ pub use sections::{
     DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
     WalletSection,
 };
+pub(crate) use shared::{CERTIFICATES_DIRECTORY, HostConfig, SharedConfig};
 pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
 pub(crate) use test_modes::{MAINNET, TestMode};
 
@@ -85,8 +86,8 @@ pub const EXAMPLE: &str = include_str!("../../ops/config/raftpool.toml");
 pub struct Config {
     /// The sections as written, with defaults filled in.
     pub raw: RawConfig,
-    /// `pool.address`, parsed for `pool.network`.
-    pub pool_address: Address,
+    /// The file that the configuration was read from.
+    pub(crate) file: PathBuf,
     /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
 }
@@ -119,9 +120,6 @@ pub enum ConfigError {
         /// The problem and the expected value.
         problem: String,
     },
-    /// The pool's address is not valid for the configured network.
-    #[error("pool.address")]
-    PoolAddress(#[source] AddressError),
     /// A secret file cannot be read.
     #[error("{key}: cannot read {}", path.display())]
     Secret {
@@ -195,10 +193,8 @@ impl Config {
             }
         })?;
         Self::check(path, raw).map_err(|error| {
-            let (key, problem) = match &error {
-                ConfigError::Value { key, problem } => (key.as_str(), problem.clone()),
-                ConfigError::PoolAddress(problem) => ("pool.address", problem.to_string()),
-                _ => return error,
+            let ConfigError::Value { key, problem } = &error else {
+                return error;
             };
             match overrides.iter().find(|entry| entry.sets_key(key)) {
                 Some(entry) => ConfigError::Environment {
@@ -216,14 +212,10 @@ impl Config {
     }
 
     fn check(path: &Path, mut raw: RawConfig) -> Result<Self, ConfigError> {
-        let input = trimmed(&raw.pool.address);
-        let pool_address =
-            Address::parse(input, raw.pool.network).map_err(ConfigError::PoolAddress)?;
-        raw.pool.address = pool_address.to_string();
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
-        Ok(Self { raw, pool_address, wallet_passwords: BTreeMap::new() })
+        Ok(Self { raw, file: path.into(), wallet_passwords: BTreeMap::new() })
     }
 
     /// Returns warnings about values that are valid but probably unintended.

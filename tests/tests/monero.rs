@@ -8,6 +8,7 @@ mod address;
 mod browser;
 mod fixture;
 mod mining;
+mod only;
 mod operations;
 mod wallets;
 

@@ -1,6 +1,14 @@
 import type { QueryClient } from "@tanstack/react-query";
 import { coinsQuery } from "@/api/coins";
-import { DEFAULT_COIN, loadAdapter, prefixOf, selectCoin, splitPath } from "@/lib/coin";
+import {
+  type Coin,
+  defaultCoin,
+  loadAdapter,
+  prefixOf,
+  selectCoin,
+  setDefaultCoin,
+  splitPath,
+} from "@/lib/coin";
 import { isOfPanel } from "./pages";
 
 /**
@@ -8,10 +16,16 @@ import { isOfPanel } from "./pages";
  * none, so no route matches. The default coin needs no request.
  */
 export async function openCoin(queryClient: QueryClient): Promise<string> {
+  const embedded = document.getElementById("default-coin")?.textContent;
+  if (embedded) {
+    const chosen: Coin = JSON.parse(embedded);
+    setDefaultCoin(chosen);
+    selectCoin(chosen, await loadAdapter(chosen.name));
+  }
   const { pathname, search, hash } = location;
   const { name, rest } = splitPath(pathname);
   // The panel lists its coins only after the login, and selects one then.
-  if (name !== DEFAULT_COIN.name && !isOfPanel(pathname)) {
+  if (name !== defaultCoin.name && !isOfPanel(pathname)) {
     const [{ coins }, adapter] = await Promise.all([
       queryClient.fetchQuery(coinsQuery),
       loadAdapter(name),

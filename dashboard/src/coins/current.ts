@@ -3,7 +3,7 @@
 
 import type { Coin } from "./types";
 
-/** The coin of paths without a prefix. */
+/** The default coin, unless the node embeds another in the page. */
 export const DEFAULT_COIN: Coin = {
   name: "xelis",
   display_name: "XELIS",
@@ -11,7 +11,14 @@ export const DEFAULT_COIN: Coin = {
   decimals: 8,
 };
 
+/** The coin of paths without a prefix. */
+export let defaultCoin = DEFAULT_COIN;
+
 export let coin = DEFAULT_COIN;
+
+export function setDefaultCoin(embedded: Coin): void {
+  defaultCoin = embedded;
+}
 
 export function setCoin(selected: Coin): void {
   coin = selected;

@@ -2,11 +2,11 @@
 // switching loads another page. Caches and query keys therefore never hold two coins.
 
 import { DEFAULT_ADAPTER } from "@/coins";
-import { coin, DEFAULT_COIN, setCoin } from "@/coins/current";
+import { coin, defaultCoin, setCoin } from "@/coins/current";
 import type { Adapter, Coin } from "@/coins/types";
 
 export { loadAdapter, loadOwnAdapter } from "@/coins";
-export { coin, DEFAULT_COIN } from "@/coins/current";
+export { coin, DEFAULT_COIN, defaultCoin, setDefaultCoin } from "@/coins/current";
 export type * from "@/coins/types";
 
 export let adapter = DEFAULT_ADAPTER;
@@ -18,12 +18,12 @@ export function selectCoin(selected: Coin, itsAdapter: Adapter): void {
 
 /** The coin that a page's path names, and the path without its prefix. */
 export function splitPath(path: string): { name: string; rest: string } {
-  const [, name = DEFAULT_COIN.name, rest = path] = /^\/coins\/([^/]+)(.*)/.exec(path) ?? [];
+  const [, name = defaultCoin.name, rest = path] = /^\/coins\/([^/]+)(.*)/.exec(path) ?? [];
   return { name: name.toLowerCase(), rest: rest || "/" };
 }
 
 export function prefixOf(name = coin.name): string {
-  return name === DEFAULT_COIN.name ? "" : `/coins/${name}`;
+  return name === defaultCoin.name ? "" : `/coins/${name}`;
 }
 
 /** The absolute URL of one of this coin's pages. */

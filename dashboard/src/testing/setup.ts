@@ -7,7 +7,7 @@ import { clearInvitation } from "@/api/invitation";
 import { resetNodes } from "@/api/nodes";
 import { resetSessions } from "@/api/session";
 import { DEFAULT_ADAPTER } from "@/coins";
-import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
+import { DEFAULT_COIN, selectCoin, setDefaultCoin } from "@/lib/coin";
 
 // The deadline only ends a hung wait; tests do not set their own.
 configure({ asyncUtilTimeout: 60_000 });
@@ -20,6 +20,8 @@ afterEach(() => {
   resetNodes();
   resetSessions();
   clearInvitation();
+  document.getElementById("default-coin")?.remove();
+  setDefaultCoin(DEFAULT_COIN);
   selectCoin(DEFAULT_COIN, DEFAULT_ADAPTER);
   history.replaceState(null, "", "/");
   sessionStorage.clear();

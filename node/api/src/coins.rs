@@ -25,17 +25,24 @@ const READ_TIMEOUT: Duration = Duration::from_secs(4);
 /// The supported coins. A coin's definition never changes, so it is cached once the ledger has it.
 pub(crate) struct Coins {
     reader: Reader,
+    /// Known from the start, because a new node's ledger has no coin yet.
+    pub(crate) default: Coin,
     slots: Vec<(CoinId, OnceLock<Coin>)>,
 }
 
 impl Coins {
-    pub(crate) fn new(reader: &Reader, ids: impl IntoIterator<Item = CoinId>) -> Arc<Self> {
+    pub(crate) fn new(
+        reader: &Reader,
+        default: &Coin,
+        ids: impl IntoIterator<Item = CoinId>,
+    ) -> Arc<Self> {
         let slot = |id: CoinId| match id.is_default() {
-            true => (id, OnceLock::from(Coin::default())),
+            true => (id, OnceLock::from(default.clone())),
             false => (id, OnceLock::new()),
         };
         Arc::new(Self {
             reader: reader.lane(READS_MAX),
+            default: default.clone(),
             slots: ids.into_iter().map(slot).collect(),
         })
     }
@@ -62,6 +69,7 @@ impl Coins {
         let all = reader.read(min_index, |view| view.coins()).await?;
         Ok(all.map(|mut coins| {
             coins.retain(|coin| self.slots.iter().any(|(id, _)| *id == coin.params.id));
+            coins.splice(..1, [self.default.clone()]);
             CoinList { coins: coins.into_iter().map(CoinSummary::from).collect() }
         }))
     }

@@ -4,6 +4,7 @@
 //! Field names and units match the originals. Values that Raftpool does not have are omitted. The
 //! paths are not in the OpenAPI document, because other projects define them.
 
+mod activity;
 mod charts;
 mod history;
 mod miningcore;
@@ -18,13 +19,18 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::MethodRouter;
 
+pub(crate) use self::activity::ActivityCache;
 use crate::app::App;
 use crate::coins::Coins;
 
-/// Returns the routes of both APIs: Miningcore's for all coins, and xelis-pool's for the router's
-/// own coin.
+/// Returns the routes of both APIs: Miningcore's for all coins, and xelis-pool's if XELIS is the
+/// default coin.
 pub(crate) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
-    miningcore::routes(coins, apps).merge(router_of(xelis_pool::routes()))
+    let routes = miningcore::routes(coins, apps);
+    match coins.default.params.is_implicit() {
+        true => routes.merge(router_of(xelis_pool::routes())),
+        false => routes,
+    }
 }
 
 /// Builds a router that also accepts each path with a trailing slash, as the originals do.

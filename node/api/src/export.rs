@@ -146,9 +146,9 @@ pub struct ExportCoin {
 }
 
 impl ExportCoin {
-    /// Returns `None` for the default coin, which exports do not name.
+    /// Returns `None` for the implicit coin, which exports do not name.
     pub(crate) fn of(coin: &Coin) -> Option<Self> {
-        (!coin.params.id.is_default()).then(|| Self {
+        (!coin.params.is_implicit()).then(|| Self {
             name: coin.name.clone(),
             symbol: coin.params.currency.symbol().to_owned(),
             decimals: coin.params.currency.decimals(),
@@ -206,8 +206,11 @@ fn export_journal(
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<ControlFlow<()>, StateError> {
     let mut query = selection.first_query();
+    let is_single_subject = matches!(query, JournalQuery::Block(_) | JournalQuery::Payout(_));
+    if let Some(miner) = selection.miner.as_deref().filter(|_| !is_single_subject) {
+        return export_statement(view, selection, miner, emit);
+    }
     loop {
-        let is_single_subject = matches!(query, JournalQuery::Block(_) | JournalQuery::Payout(_));
         // No limit is needed: even a block shared by very many miners has only a few hundred
         // entries.
         let limit = if is_single_subject { usize::MAX } else { CHUNK };
@@ -228,6 +231,29 @@ fn export_journal(
             return Ok(ControlFlow::Continue(()));
         }
     }
+}
+
+/// Follows a miner's statement, so that the cost does not depend on the other miners.
+fn export_statement(
+    view: &LedgerView<'_>,
+    selection: &Selection,
+    miner: &str,
+    emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
+) -> Result<ControlFlow<()>, StateError> {
+    let mut next = view.journal(selection.first_query(), 1)?.pop().map(|entry| entry.index);
+    while let Some(first) = next {
+        let statement = view.statement_from(miner, first, CHUNK)?;
+        let last = statement.last().filter(|(entry, _)| !selection.ends_before(entry));
+        next = last.map(|(entry, _)| entry.index + 1);
+        for (entry, line) in statement {
+            if let Some((entry, line)) = selection.entry(entry).zip(selection.line(line))
+                && (emit(entry_row(&entry)).is_break() || emit(line_row(&entry, line)).is_break())
+            {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+    }
+    Ok(ControlFlow::Continue(()))
 }
 
 fn export_entry(

@@ -40,7 +40,8 @@ pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
 pub use health::{
-    JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, evaluate, findings,
+    CUT_OFF_FAULT, JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
+    evaluate, findings,
 };
 pub use runbooks::ALERTS;
 
@@ -125,7 +126,7 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
         config.proxied_from.clone().into(),
     );
     let guard = Arc::new(Guard::new(config)?);
-    let site = Arc::new(Site::new(deps.site.clone()));
+    let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let routers = admins.iter().cloned().map(|mut admin| {
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));

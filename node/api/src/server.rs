@@ -17,7 +17,7 @@ use std::time::Duration;
 use axum::Router;
 use ipnet::IpNet;
 use prometheus::Registry;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
@@ -121,6 +121,8 @@ pub struct ApiDeps {
     pub clock: Arc<dyn Clock>,
     /// The coins, starting with the default coin. Each is served as soon as it is in the ledger.
     pub coins: Vec<CoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
     /// The dashboard's files. Empty if the dashboard was not built.
     pub site: Vec<SiteFile>,
     /// Routes for miners, served alongside the API's own.

@@ -15,14 +15,15 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::coin::{Coin, CoinId};
 use sha2::{Digest, Sha256};
 
 use crate::app::App;
-use crate::branding::page::with_branding;
+use crate::branding::page::{data_block, with_branding};
 use crate::coins::split_page;
 use crate::compatibility::is_xelis_pool_path;
 use crate::dto::branding::Branding;
+use crate::dto::coin::CoinSummary;
 use crate::reading::entity_tag;
 use crate::routes::common::unknown_path;
 
@@ -66,7 +67,7 @@ struct Asset {
 
 impl Site {
     /// Prepares the files and derives the content security policy from the page.
-    pub(crate) fn new(files: Vec<SiteFile>) -> Self {
+    pub(crate) fn new(files: Vec<SiteFile>, default_coin: &Coin) -> Self {
         let page = files.iter().find(|file| file.path == "index.html");
         let html = page.map_or(UNBUILT.as_bytes(), |page| page.bytes);
         let text = String::from_utf8_lossy(html).into_owned();
@@ -82,7 +83,7 @@ impl Site {
             |file: &SiteFile| (format!("/{}", file.path), Asset::new(file.path, file.bytes));
         Self {
             files: files.iter().map(asset).collect(),
-            page: Asset::new("index.html", html),
+            page: Asset::new("index.html", with_default_coin(text, default_coin).as_bytes()),
             policy,
         }
     }
@@ -137,6 +138,15 @@ impl Site {
         let etag = self.page.etag.to_str().unwrap_or_default();
         etag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
     }
+}
+
+/// Embeds the default coin in the page, which otherwise assumes XELIS.
+fn with_default_coin(html: String, coin: &Coin) -> String {
+    if coin.params.is_implicit() {
+        return html;
+    }
+    let block = data_block("default-coin", &CoinSummary::from(coin.clone())).unwrap_or_default();
+    html.replacen("</title>", &format!("</title>{block}"), 1)
 }
 
 /// Fallback handler that responds with a file, the page or an error.
@@ -279,7 +289,7 @@ mod tests {
         for attribute in ["src=", "http://", "https://", "style=", "onclick", "innerHTML"] {
             assert!(!UNBUILT.contains(attribute), "{attribute} in the page");
         }
-        let site = Site::new(Vec::new());
+        let site = Site::new(Vec::new(), &Coin::default());
         assert!(!site.policy.contains("script-src 'self'"), "{}", site.policy);
         assert_eq!(site.policy.matches("'sha256-").count(), 2, "{}", site.policy);
     }

@@ -1,6 +1,7 @@
 //! Monero's networks, addresses and configuration. The runtime is in `chain.rs`.
 
 mod chain;
+mod clock;
 mod config;
 mod doctor;
 mod peers;
@@ -16,17 +17,19 @@ use raftpool_monero_payout::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION};
 use schemars::schema_for;
 
 use super::{Chain, ChainConstants, ChainDeps, CoinKind};
+use crate::clock::ChainClock;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
 use chain::MoneroChain;
+use clock::MoneroClock;
 use config::{Options, parse_network};
 
 #[derive(Debug)]
 pub(super) struct Monero(Coin);
 
-impl Default for Monero {
-    fn default() -> Self {
-        Self(raftpool_monero_chain::coin())
+impl Monero {
+    pub(super) fn new(coin: Coin) -> Self {
+        Self(coin)
     }
 }
 
@@ -41,6 +44,10 @@ impl CoinKind for Monero {
 
     fn options_schema(&self) -> Option<serde_json::Value> {
         Some(schema_for!(Options).to_value())
+    }
+
+    fn local_daemon_url(&self) -> &'static str {
+        "http://127.0.0.1:18081"
     }
 
     fn network(&self, name: &str) -> Result<String, String> {
@@ -93,6 +100,10 @@ impl CoinKind for Monero {
 
     fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>> {
         Box::pin(doctor::diagnose(config))
+    }
+
+    fn clock(&self, config: &CoinConfig) -> anyhow::Result<Box<dyn ChainClock>> {
+        Ok(Box::new(MoneroClock(config::daemons(config)?)))
     }
 
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {

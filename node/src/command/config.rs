@@ -7,7 +7,12 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
 
 use super::examples;
-use crate::config::{Config, Membership, NewNode, NewWallet, environment, example, reference};
+use crate::config::{
+    CERTIFICATES_DIRECTORY, Config, EXAMPLE, Membership, NewNode, NewWallet, environment, example,
+    reference,
+};
+use crate::owner::NodeUser;
+use crate::service;
 
 /// Name of the wallet password file, next to the configuration file.
 const PASSWORD_FILE: &str = "wallet-password";
@@ -25,9 +30,10 @@ pub(crate) enum ConfigCommand {
     Example,
     /// Print the configuration reference as Markdown
     Reference,
-    /// Generate a commented configuration file for a new node
+    /// Generate a short configuration file for a new node
     ///
-    /// The file contains every key, with the values you pass filled in. An existing file is never
+    /// The file has the values that you pass, and enables backups. For the systemd service, write
+    /// it to /etc/raftpool/raftpool.toml, where it replaces the installed example. No other file is
     /// overwritten. After writing the file, the command prints the next steps.
     #[command(after_help = examples::CONFIG_INIT)]
     Init(Box<InitArgs>),
@@ -50,10 +56,11 @@ pub(crate) struct InitArgs {
     /// Type of node
     #[arg(value_enum)]
     kind: NodeKind,
-    /// Address that receives block rewards: the wallet's address, identical on every node
+    /// Address that receives block rewards: the wallet's XELIS or Monero address, identical on every
+    /// node; it selects the pool's coin
     #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address)]
     pool_address: String,
-    /// XELIS network: mainnet, testnet, stagenet or devnet
+    /// Network: mainnet, testnet, stagenet, or devnet for XELIS and regtest for Monero
     #[arg(long, default_value = "mainnet")]
     network: String,
     /// ID of the node in its cluster
@@ -62,8 +69,9 @@ pub(crate) struct InitArgs {
     /// Data directory for the ledger, relative to the configuration file
     #[arg(long, value_name = "DIRECTORY", default_value = "data")]
     data_directory: String,
-    /// URL of a XELIS daemon; repeat for several, in order of preference
-    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8080")]
+    /// URL of a daemon; repeat for several, in order of preference; defaults to
+    /// http://127.0.0.1:8080 for XELIS and http://127.0.0.1:18081 for Monero
+    #[arg(long, value_name = "URL")]
     daemon: Vec<String>,
     /// RPC URL of the payout wallet, such as http://127.0.0.1:8081; without a wallet, the node
     /// sends no payouts
@@ -141,11 +149,18 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         }
         _ => {}
     }
+    let file = arguments.output.as_deref();
+    let is_service = file.is_some_and(service::is_config);
+    let (state_directory, password_file) = match is_service {
+        true => (service::STATE_DIRECTORY, service::WALLET_PASSWORD),
+        false => ("", PASSWORD_FILE),
+    };
+    let data_directory = Path::new(state_directory).join(&arguments.data_directory);
     let node = NewNode {
         network: arguments.network.clone(),
         pool_address: arguments.pool_address.clone(),
         id: arguments.id,
-        data_directory: arguments.data_directory.clone(),
+        data_directory: data_directory.display().to_string(),
         daemons: arguments.daemon.clone(),
         membership: arguments
             .cluster_address
@@ -154,56 +169,63 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         wallet: arguments.wallet.as_ref().map(|url| NewWallet {
             url: url.clone(),
             username: arguments.wallet_user.clone(),
-            password_file: PASSWORD_FILE.into(),
+            password_file: password_file.into(),
         }),
     };
-    let file = arguments.output.as_deref();
     let text = node.to_text(file.unwrap_or(Path::new("configuration")))?;
     let Some(file) = file else {
         print!("{text}");
         return Ok(());
     };
-    crate::files::write_new(file, text.as_bytes()).with_context(|| {
-        let shown = file.display();
-        format!("cannot write {shown} (an existing file is never overwritten)")
-    })?;
-    print_next_steps(arguments, file);
+    match is_service && is_installed_example(file) {
+        true => NodeUser::of(&data_directory)?.replace_config(file, &text)?,
+        false => crate::files::write_new(file, text.as_bytes()).with_context(|| {
+            let shown = file.display();
+            format!("cannot write {shown} (an existing file is never overwritten)")
+        })?,
+    }
+    print_next_steps(arguments, file, is_service);
     Ok(())
 }
 
-fn print_next_steps(arguments: &InitArgs, file: &Path) {
+/// Returns whether the file still has the example's pool address, which no pool uses.
+fn is_installed_example(file: &Path) -> bool {
+    let address = EXAMPLE.lines().find(|line| line.starts_with("address = "));
+    Config::read_text(file).is_ok_and(|text| text.lines().any(|line| Some(line) == address))
+}
+
+fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
     let (shown, id) = (file.display(), arguments.id);
     println!("Created {shown}. Next steps:");
     if arguments.wallet.is_some() {
-        let secret = file.with_file_name(PASSWORD_FILE);
-        println!(
-            "- write the wallet's password to {}, readable only by the node's user",
-            secret.display()
-        );
+        let secret = service::secret_behind(Path::new(service::WALLET_PASSWORD));
+        let secret = secret.filter(|_| is_service).unwrap_or(file.with_file_name(PASSWORD_FILE));
+        println!("- write the wallet's RPC password to {}, and keep it private", secret.display());
     }
     if arguments.kind != NodeKind::Single {
-        let directory = file.with_file_name("certificates");
+        let directory = file.with_file_name(CERTIFICATES_DIRECTORY);
         let directory = directory.display();
         println!(
             "- issue the node's certificate: `raftpool cluster issue {id} --ca CA --out \
              {directory} --with-ca`"
         );
     }
-    println!("- validate the file: `raftpool config check {shown}`");
-    println!("- start the node: `raftpool run {shown}`");
+    println!("- check the setup: `raftpool doctor {shown}`");
+    match is_service {
+        true => println!("- start the node: `systemctl enable --now {}`", service::UNIT),
+        false => println!("- start the node: `raftpool run {shown}`"),
+    }
+    let address = arguments.cluster_address.as_deref().unwrap_or_default();
+    let add = format!("`raftpool cluster add CONFIG {id} {address}`");
     match arguments.kind {
         NodeKind::Single => {}
-        NodeKind::Member => {
-            println!(
-                "- on the first node, run `raftpool cluster init {shown}`, then add the other \
-                 nodes with `raftpool cluster add` and promote them with `raftpool cluster promote`"
-            )
-        }
-        NodeKind::Edge => {
-            println!(
-                "- on a cluster member, add this node with `raftpool cluster add`; do not promote \
-                 it"
-            )
-        }
+        NodeKind::Member => println!(
+            "- if the pool is already running: on one of its nodes, run {add} and then `raftpool \
+             cluster promote`\n\
+             - if this is the first node of a new pool: run `raftpool cluster init {shown}`\n\
+             To add a node to a running pool, `raftpool cluster invite` and `raftpool cluster join` \
+             replace this file and all of these steps."
+        ),
+        NodeKind::Edge => println!("- on a cluster member, run {add}; do not promote this node"),
     }
 }

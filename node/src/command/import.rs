@@ -53,12 +53,12 @@ pub(crate) struct ImportArgs {
     /// Show the totals and run all checks, but change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Reason for the import: one line, shown in the miners' statements
+    /// Reason for the import: one line, stored permanently in the ledger and shown only to operators
     #[arg(long, value_name = "TEXT", required_unless_present = "dry_run")]
     reason: Option<String>,
     /// What to do with balances that the wallet's history suggests were already paid
     #[arg(long, value_name = "ACTION")]
-    already_paid: Option<Decision>,
+    already_paid: Option<AlreadyPaid>,
     /// What to do with xelis-pool's provisional credits for blocks that had not matured
     #[arg(long, value_name = "ACTION")]
     pending: Option<Decision>,
@@ -81,6 +81,16 @@ enum Decision {
     Skip,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum AlreadyPaid {
+    /// Credit each balance less the part that was already paid
+    Deduct,
+    /// Credit the whole balances
+    Import,
+    /// Leave the whole balances out
+    Skip,
+}
+
 pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
@@ -96,7 +106,7 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
         let lookup = ImportLookup { miners: miners.collect() };
         plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
     }
-    if !args.undo && !args.force && !plan.new.is_empty() {
+    if !args.undo && !args.force && plan.needs_wallet(args.already_paid) {
         let wallet = client.get_long_running(paths::IMPORT_WALLET).await?;
         plan.compare_with_wallet(&wallet, args.already_paid);
     }
@@ -121,7 +131,7 @@ fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<V
         let is_address = |text: &str| target.canonical(text).is_ok();
         return spreadsheet::read(&bytes, coin.currency, &is_address);
     }
-    ensure!(coin.is_default, "xelis-pool's database has no balances in {}", coin.name);
+    ensure!(coin.is_xelis(), "xelis-pool's database has no balances in {}", coin.name);
     let database = xelis_pool::read(file)?;
     let (blocks, pending_atomic) = (database.pending_blocks, database.pending_atomic());
     if pending_atomic > 0 && !args.undo && args.pending.is_none() {

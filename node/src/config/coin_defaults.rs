@@ -5,37 +5,34 @@ use raftpool_ledger::coin::{CoinParams, Currency};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::coins::{OPTIONAL_SECTIONS, section_kind};
+use super::coins::{OPTIONAL_SECTIONS, pool_kinds, section_kind};
 use super::document::{spanned_at, with_offset};
+use super::{PoolSection, forms};
+use crate::coins::CoinKind;
 
-/// Adds each coin's defaults to its section. An error includes the byte offset of the coin's name.
+/// Adds each coin's defaults to its sections. An error includes the byte offset of the coin's name.
 pub(super) fn add(document: &mut DeTable<'_>) -> Result<(), (usize, String)> {
+    let (offset, default) = default_coin(document);
+    let kinds = pool_kinds(&default).map_err(|message| (offset, message))?;
+    add_defaults(document, kinds[0], offset)?;
     let Some(DeValue::Table(coins)) = document.get_mut("coins").map(Spanned::get_mut) else {
         return Ok(());
     };
     for (name, sections) in coins.iter_mut() {
         let offset = name.span().start;
-        let kind = section_kind(name.get_ref()).map_err(|message| (offset, message))?;
-        let defaults = DeTable::parse(kind.defaults());
-        let defaults = defaults.map_err(|error| (offset, error.message().to_owned()))?;
+        let kind = section_kind(&kinds, name.get_ref()).map_err(|message| (offset, message))?;
         if let DeValue::Table(sections) = sections.get_mut() {
-            let mut defaults = defaults.into_inner();
-            for optional in OPTIONAL_SECTIONS {
-                if !sections.contains_key(optional) {
-                    defaults.remove(optional);
-                }
-            }
-            merge(sections, defaults, offset);
+            add_defaults(sections, kind, offset)?;
         }
     }
     Ok(())
 }
 
-/// Returns the currency of the amounts in the section with this path.
-pub(super) fn currency_in(sections: &[String]) -> Currency {
+/// Returns the currency of the amounts in the section with this path. `text` is the file.
+pub(super) fn currency_in(text: &str, sections: &[String]) -> Currency {
     match sections {
         [first, name, ..] if first == "coins" => currency_of(name),
-        _ => CoinParams::DEFAULT.currency,
+        _ => currency_of(&default_coin(DeTable::parse_recoverable(text).0.get_ref()).1),
     }
 }
 
@@ -49,12 +46,38 @@ pub(super) fn currency_at(text: &str, offset: usize) -> Currency {
             }
         }
     }
-    CoinParams::DEFAULT.currency
+    currency_of(&default_coin(document.get_ref()).1)
+}
+
+/// Returns the byte offset and the value of `pool.coin`.
+fn default_coin(document: &DeTable<'_>) -> (usize, String) {
+    if let Some(DeValue::Table(pool)) = document.get("pool").map(Spanned::get_ref)
+        && let Some(coin) = pool.get("coin")
+        && let DeValue::String(name) = coin.get_ref()
+    {
+        return (coin.span().start, forms::name(name));
+    }
+    (0, PoolSection::default_coin())
+}
+
+fn add_defaults(
+    sections: &mut DeTable<'_>,
+    kind: &'static dyn CoinKind,
+    offset: usize,
+) -> Result<(), (usize, String)> {
+    let defaults = DeTable::parse(kind.defaults());
+    let mut defaults = defaults.map_err(|error| (offset, error.message().to_owned()))?.into_inner();
+    for optional in OPTIONAL_SECTIONS {
+        if !sections.contains_key(optional) {
+            defaults.remove(optional);
+        }
+    }
+    merge(sections, defaults, offset);
+    Ok(())
 }
 
 fn currency_of(name: &str) -> Currency {
-    let kind = crate::coins::find(name).unwrap_or_else(crate::coins::default_coin);
-    kind.coin().params.currency
+    crate::coins::find(name).map_or(CoinParams::DEFAULT, |kind| kind.coin().params).currency
 }
 
 fn has_value_at(value: &Spanned<DeValue<'_>>, offset: usize) -> bool {

@@ -64,6 +64,8 @@ pub struct CoinConfig {
     pub sections: CoinSections,
     /// The wallet's password; `None` without a password file, or if secrets were not loaded.
     pub wallet_password: Option<String>,
+    /// The keys of `[settings]` that the operator wrote, as opposed to defaults.
+    pub written_settings: Vec<String>,
 }
 
 impl Config {
@@ -72,6 +74,10 @@ impl Config {
         let mut all = self.raw.coin_configs();
         for coin in &mut all {
             coin.wallet_password = self.wallet_passwords.get(&coin.kind.coin().name).cloned();
+            let prefix = coin.key("settings.");
+            let written = self.raw.written_settings.iter();
+            coin.written_settings =
+                written.filter_map(|key| key.strip_prefix(&prefix)).map(Into::into).collect();
         }
         all
     }
@@ -79,13 +85,12 @@ impl Config {
     /// Returns the configuration of the coin with this name or symbol (case-insensitive), or of the
     /// default coin for `None`. Fails if the coin is unknown or not configured.
     pub fn coin(&self, name: Option<&str>) -> Result<CoinConfig, ConfigError> {
-        let default = &coins::default_coin().coin().name;
-        let name = forms::name(name.unwrap_or(default.as_str()));
+        let name = forms::name(name.unwrap_or(&self.raw.pool.coin));
         let is_named = |kind: &&'static dyn CoinKind| {
             let coin = kind.coin();
             coin.name == name || coin.params.currency.symbol().eq_ignore_ascii_case(&name)
         };
-        let coin = coins::all().find(is_named).map(|kind| kind.coin());
+        let coin = self.raw.kinds().into_iter().find(is_named).map(|kind| kind.coin());
         let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown_coin_message(&name)))?;
         let mut configured = self.coins().into_iter();
         let found = configured.find(|config| config.kind.coin() == coin);
@@ -95,11 +100,22 @@ impl Config {
 }
 
 impl RawConfig {
+    /// Returns the supported coins as this pool numbers them, starting with the default coin.
+    pub fn kinds(&self) -> Vec<&'static dyn CoinKind> {
+        // Validation rejects an unknown name.
+        coins::of_pool(&self.pool.coin).unwrap_or_else(|| coins::all().collect())
+    }
+
+    /// Returns the coin that top-level sections and paths without a coin refer to.
+    pub fn default_kind(&self) -> &'static dyn CoinKind {
+        self.kinds()[0]
+    }
+
     /// Returns the default coin's configuration from the top-level sections, without secrets.
     pub(super) fn default_coin(&self) -> CoinConfig {
         let sections = CoinSections {
             pool: CoinPoolSection {
-                network: self.pool.network.to_string(),
+                network: self.pool.network.clone(),
                 address: self.pool.address.clone(),
             },
             daemon: self.daemon.clone(),
@@ -109,17 +125,18 @@ impl RawConfig {
             settings: self.settings.clone(),
             price: self.price.clone(),
             public: self.public.clone(),
-            options: toml::Table::new(),
+            options: self.options.clone(),
         };
-        CoinConfig::new(coins::default_coin(), sections)
+        CoinConfig::new(self.default_kind(), sections)
     }
 
     /// Returns every configured coin without its secrets, starting with the default coin.
     pub fn coin_configs(&self) -> Vec<CoinConfig> {
+        let kinds = self.kinds();
         let others = self.coins.iter().filter_map(|(name, sections)| {
             let mut sections = sections.clone();
             sections.public = sections.public.inheriting(&self.public);
-            Some(CoinConfig::new(coins::find(name)?, sections))
+            Some(CoinConfig::new(section_kind(&kinds, name).ok()?, sections))
         });
         std::iter::once(self.default_coin()).chain(others).collect()
     }
@@ -135,8 +152,12 @@ impl RawConfig {
 
     /// Normalizes each coin's network and address to the form that the ledger stores.
     pub(super) fn normalize_coins(&mut self) -> Result<(), ConfigError> {
+        self.pool.coin = forms::name(&self.pool.coin);
+        let kinds =
+            pool_kinds(&self.pool.coin).map_err(|it| ConfigError::value("pool.coin", it))?;
+        normalize_pool(kinds[0], &mut self.pool.network, &mut self.pool.address)?;
         for (name, sections) in &mut self.coins {
-            let kind = section_kind(name).map_err(|it| ConfigError::value("coins", it))?;
+            let kind = section_kind(&kinds, name).map_err(|it| ConfigError::value("coins", it))?;
             normalize(kind, sections).map_err(|error| qualify_error(kind, error))?;
         }
         Ok(())
@@ -145,7 +166,7 @@ impl RawConfig {
 
 impl CoinConfig {
     fn new(kind: &'static dyn CoinKind, sections: CoinSections) -> Self {
-        Self { kind, sections, wallet_password: None }
+        Self { kind, sections, wallet_password: None, written_settings: Vec::new() }
     }
 
     /// Creates the configuration for a node that has no section for the coin: the coin's defaults,
@@ -233,9 +254,17 @@ impl CoinConfig {
     }
 }
 
-/// Returns the coin that `[coins.NAME]` configures.
-pub(super) fn section_kind(name: &str) -> Result<&'static dyn CoinKind, String> {
-    match coins::find(name) {
+/// Returns the supported coins of a pool with this `pool.coin`.
+pub(super) fn pool_kinds(default: &str) -> Result<Vec<&'static dyn CoinKind>, String> {
+    coins::of_pool(default).ok_or_else(|| unknown_coin_message(default))
+}
+
+/// Returns the coin among `kinds` that `[coins.NAME]` configures.
+pub(super) fn section_kind(
+    kinds: &[&'static dyn CoinKind],
+    name: &str,
+) -> Result<&'static dyn CoinKind, String> {
+    match kinds.iter().copied().find(|kind| kind.coin().name == name) {
         Some(kind) if kind.coin().params.id.is_default() => Err(format!(
             "[coins.{name}] is not allowed: the top-level sections configure this coin"
         )),
@@ -267,14 +296,22 @@ pub(super) fn schema() -> Value {
     json!({ "properties": { "coins": { "properties": coins } } })
 }
 
-fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), ConfigError> {
-    let pool = &mut sections.pool;
-    pool.network = kind
-        .network(&forms::name(&pool.network))
+fn normalize_pool(
+    kind: &dyn CoinKind,
+    network: &mut String,
+    address: &mut String,
+) -> Result<(), ConfigError> {
+    *network = kind
+        .network(&forms::name(network))
         .map_err(|problem| ConfigError::value("pool.network", problem))?;
-    pool.address = kind
-        .pool_address(&pool.network, trimmed(&pool.address))
+    *address = kind
+        .pool_address(network, trimmed(address))
         .map_err(|problem| ConfigError::value("pool.address", problem))?;
+    Ok(())
+}
+
+fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), ConfigError> {
+    normalize_pool(kind, &mut sections.pool.network, &mut sections.pool.address)?;
     let public = &sections.public;
     for (key, value) in [
         ("public.node_name", &public.node_name),

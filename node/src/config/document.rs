@@ -12,7 +12,7 @@ use toml::de::{DeTable, DeValue, Deserializer, Error};
 
 use super::environment::{Override, check_distinct};
 use super::sections::RawConfig;
-use super::{aliases, coin_defaults};
+use super::{aliases, coin_defaults, settings};
 
 /// A parse error and its source.
 pub(super) enum ParseError {
@@ -38,6 +38,7 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
             let offset = text.len() + 1 + number;
             apply_override(document.get_mut(), entry, as_string[number], offset)?;
         }
+        let written_settings = settings::written_keys(document.get_ref());
         coin_defaults::add(document.get_mut()).map_err(|(offset, message)| {
             let number = offset.checked_sub(text.len() + 1);
             match number.and_then(|number| overrides.get(number)) {
@@ -46,7 +47,7 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
             }
         })?;
         let error = match RawConfig::deserialize(Deserializer::from(document)) {
-            Ok(sections) => return Ok(sections),
+            Ok(sections) => return Ok(RawConfig { written_settings, ..sections }),
             Err(error) => error,
         };
         let offset = error.span().map(|span| span.start);
@@ -65,9 +66,19 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
         let error = first.map_or(error, |(_, error)| error);
         let reason = with_suggestion(error.message());
         let (sections, key) = entry.path()?;
-        let currency = coin_defaults::currency_in(sections);
+        let currency = coin_defaults::currency_in(text, sections);
         return Err(entry.error(with_unit_hint(reason, key, currency)));
     }
+}
+
+/// Returns the keys that are set, under their current names, without validating them.
+pub(super) fn table(text: &str, overrides: &[Override]) -> Result<toml::Table, ParseError> {
+    let mut document = DeTable::parse(text).map_err(|error| file_error(text, &error))?;
+    aliases::rename(document.get_mut(), "").map_err(|it| ParseError::InFile(it.message))?;
+    for entry in overrides {
+        apply_override(document.get_mut(), entry, false, text.len())?;
+    }
+    toml::Table::deserialize(Deserializer::from(document)).map_err(|error| file_error(text, &error))
 }
 
 /// Inserts a variable's value at its key.

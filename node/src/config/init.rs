@@ -1,21 +1,32 @@
-//! Generates the configuration of a new node by filling its values into the commented example.
+//! Generates the short configuration file of a new node.
 
 use std::path::Path;
 
-use super::{Config, ConfigError, example};
+use raftpool_api::input::trimmed;
+use raftpool_ledger::settings::NETWORKS;
+use toml::Value;
+
+use super::{Config, ConfigError, forms};
+use crate::coins::{self, CoinKind};
+
+const HEADER: &str = "\
+# Raftpool node configuration. `raftpool config reference` describes every key, and
+# `raftpool config check FILE` validates this file. Relative paths start at its directory.
+# To see and change fees and payout thresholds, use `raftpool pool show` and `raftpool pool set`.
+";
 
 /// The values to configure for a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewNode {
-    /// mainnet, testnet, stagenet or devnet.
+    /// The coin's network, such as mainnet.
     pub network: String,
-    /// The address that receives block rewards.
+    /// The address that receives block rewards. Its coin becomes the pool's default coin.
     pub pool_address: String,
     /// The node's ID in the cluster.
     pub id: u32,
     /// The directory that stores the ledger.
     pub data_directory: String,
-    /// Daemon URLs (`http://host:port`), in order of preference.
+    /// Daemon URLs (`http://host:port`), in order of preference. If empty, the local daemon.
     pub daemons: Vec<String>,
     /// `None` for a standalone node.
     pub membership: Option<Membership>,
@@ -41,102 +52,106 @@ pub struct NewWallet {
     pub password_file: String,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum InitError {
-    /// A value is invalid; the error names its key.
-    #[error(transparent)]
-    Value(#[from] ConfigError),
-    /// The example lacks a key, which is a bug.
-    #[error("the example configuration has no key {key} in [{section}]; please report this bug")]
-    Example { section: &'static str, key: &'static str },
-}
-
 impl NewNode {
     /// Generates and validates the text of the configuration file. `path` is used only in errors;
     /// nothing is written.
-    pub fn to_text(&self, path: &Path) -> Result<String, InitError> {
-        let mut example = Example::new();
-        example.set("pool", "network", self.network.as_str())?;
-        example.set("pool", "address", self.pool_address.as_str())?;
-        example.set("node", "id", i64::from(self.id))?;
-        example.set("node", "data_directory", self.data_directory.as_str())?;
-        example.set("daemon", "urls", self.daemons.clone())?;
-        if let Some(membership) = &self.membership {
-            example.enable("cluster", "certificates")?;
-            example.set("cluster", "address", membership.address.as_str())?;
-            example.set("cluster", "peers", membership.peers.clone())?;
-        }
-        if let Some(wallet) = &self.wallet {
-            example.set("wallet", "url", wallet.url.as_str())?;
-            example.set("wallet", "username", wallet.username.as_str())?;
-            example.set("wallet", "password_file", wallet.password_file.as_str())?;
-        }
-        let text = example.to_text();
+    pub fn to_text(&self, path: &Path) -> Result<String, ConfigError> {
+        let mut text = self.sections(self.coin()?);
         // Skip the secrets, because the operator has not created the password file yet.
-        Config::parse_without_secrets(path, &text, [])?;
+        let raw = Config::parse_without_secrets(path, &text, [])?.raw;
+        let listen = Vec::from_iter(raw.stratum.listen.iter().map(ToString::to_string));
+        text += &section("stratum", "Miners connect here.", [("listen", listen.into())]);
+        let listen = raw.api.listen.to_string();
+        let comment = "The site and the API. Set up HTTPS before you make them public.";
+        text += &section("api", comment, [("listen", listen.into())]);
         Ok(text)
     }
-}
 
-/// The example configuration, as editable lines.
-struct Example {
-    lines: Vec<String>,
-}
-
-impl Example {
-    fn new() -> Self {
-        Self { lines: example().lines().map(str::to_owned).collect() }
+    /// Returns the coin of the pool's address, even if the address is for another network.
+    fn coin(&self) -> Result<&'static dyn CoinKind, ConfigError> {
+        let mut problems = Vec::new();
+        for kind in coins::built_in() {
+            let check = |network: &str| {
+                kind.addresses(network)?.canonical(trimmed(&self.pool_address)).map(drop)
+            };
+            match check(&forms::name(&self.network)) {
+                Err(problem) if NETWORKS.iter().all(|network| check(network).is_err()) => {
+                    problems.push(format!("for {}, {problem}", kind.coin().display_name));
+                }
+                _ => return Ok(kind),
+            }
+        }
+        Err(ConfigError::value("pool.address", problems.join("; ")))
     }
 
-    /// Sets a key in place, uncommenting it and its section if necessary.
-    fn set(
-        &mut self,
-        section: &'static str,
-        key: &'static str,
-        value: impl Into<toml::Value>,
-    ) -> Result<(), InitError> {
-        let line = self.find(section, key)?;
-        self.lines[line] = format!("{key} = {}", value.into());
-        Ok(())
-    }
-
-    /// Uncomments a key and its section, keeping the example's value.
-    fn enable(&mut self, section: &'static str, key: &'static str) -> Result<(), InitError> {
-        let line = self.find(section, key)?;
-        self.lines[line] = uncommented(&self.lines[line]).to_owned();
-        Ok(())
-    }
-
-    /// Returns the line index of a key, and uncomments its section header.
-    fn find(&mut self, section: &'static str, key: &'static str) -> Result<usize, InitError> {
-        let missing = InitError::Example { section, key };
-        let header = format!("[{section}]");
-        let is_header = |line: &String| uncommented(line) == header;
-        let Some(start) = self.lines.iter().position(is_header) else {
-            return Err(missing);
+    fn sections(&self, kind: &dyn CoinKind) -> String {
+        let coin = kind.coin();
+        // Releases before 0.4.0 reject the key, so it is omitted where it is not needed.
+        let name = (!coin.params.is_implicit()).then(|| ("coin", coin.name.as_str().into()));
+        let pool = [
+            ("network", self.network.as_str().into()),
+            ("address", self.pool_address.as_str().into()),
+        ];
+        let mut text = HEADER.to_owned();
+        text += &section("pool", "", name.into_iter().chain(pool));
+        let directory = self.data_directory.as_str().into();
+        let id = i64::from(self.id).into();
+        text += &section("node", "", [("id", id), ("data_directory", directory)]);
+        if let Some(membership) = &self.membership {
+            let keys = [
+                ("address", membership.address.as_str().into()),
+                ("peers", membership.peers.clone().into()),
+                ("certificates", "certificates".into()),
+            ];
+            text += &section("cluster", "", keys);
+        }
+        let urls = match self.daemons.is_empty() {
+            true => vec![kind.local_daemon_url().to_owned()],
+            false => self.daemons.clone(),
         };
-        let rest = self.lines.iter().enumerate().skip(start + 1);
-        let mut section_lines = rest.take_while(|(_, line)| !uncommented(line).starts_with('['));
-        let prefix = format!("{key} = ");
-        let found = section_lines.find(|(_, line)| uncommented(line).starts_with(&prefix));
-        let Some((line, _)) = found else {
-            return Err(missing);
-        };
-        self.lines[start] = header;
-        Ok(line)
+        text += &section("daemon", "", [("urls", urls.into())]);
+        if let Some(wallet) = &self.wallet {
+            let keys = [
+                ("url", wallet.url.as_str().into()),
+                ("username", wallet.username.as_str().into()),
+                ("password_file", wallet.password_file.as_str().into()),
+            ];
+            text += &section("wallet", "", keys);
+        }
+        let comment = "Hourly backups. Prefer another disk, and add a remote copy.";
+        text + &section("backup", comment, [("directory", self.backup_directory().into())])
     }
 
-    fn to_text(&self) -> String {
-        self.lines.join("\n") + "\n"
+    /// Returns a sibling of the data directory, because backups must outlive its contents.
+    fn backup_directory(&self) -> String {
+        let data = Path::new(&self.data_directory);
+        let sibling = match data.file_name() {
+            Some(name) => data.with_file_name(format!("{}-backups", name.display())),
+            None => data.join("../backups"),
+        };
+        sibling.display().to_string()
     }
 }
 
-fn uncommented(line: &str) -> &str {
-    line.trim_start_matches('#').trim_start()
+fn section(
+    name: &str,
+    comment: &str,
+    keys: impl IntoIterator<Item = (&'static str, Value)>,
+) -> String {
+    let mut text = format!("\n[{name}]\n");
+    if !comment.is_empty() {
+        text += &format!("# {comment}\n");
+    }
+    for (key, value) in keys {
+        text += &format!("{key} = {value}\n");
+    }
+    text
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_monero_chain::regtest;
+
     use super::*;
 
     fn node() -> NewNode {
@@ -152,15 +167,16 @@ mod tests {
     }
 
     fn config_of(node: &NewNode) -> super::super::RawConfig {
-        let text = node.to_text(Path::new("raftpool.toml")).unwrap();
-        toml::from_str(&text).unwrap()
+        let path = Path::new("raftpool.toml");
+        Config::parse_without_secrets(path, &node.to_text(path).unwrap(), []).unwrap().raw
     }
 
     #[test]
-    fn generated_file_has_given_values_and_keeps_comments() {
+    fn generated_file_is_short_and_has_given_values_and_backups() {
         let standalone = config_of(&node());
         assert_eq!((standalone.node.id, standalone.daemon.urls.len()), (2, 2));
         assert_eq!(standalone.node.data_directory, Path::new("/var/lib/raftpool"));
+        assert_eq!(standalone.backup.unwrap().directory, Path::new("/var/lib/raftpool-backups"));
         assert!(
             standalone.cluster.is_none() && standalone.wallet.is_none() && standalone.dns.is_none()
         );
@@ -183,7 +199,19 @@ mod tests {
         assert_eq!(cluster.peers, ["node-1.pool.example:5078"]);
         assert_eq!(config.wallet.unwrap().username.as_deref(), Some("payer"));
         let text = member.to_text(Path::new("raftpool.toml")).unwrap();
-        assert_eq!(text.lines().count(), example().lines().count());
+        assert!(text.lines().count() < 40 && text.contains("config reference"), "{text}");
+        assert!(!text.contains("coin ="), "{text}");
+    }
+
+    #[test]
+    fn address_selects_the_coin_and_its_defaults() {
+        let xelis = config_of(&NewNode { daemons: Vec::new(), ..node() });
+        assert_eq!(xelis.daemon.urls, ["http://127.0.0.1:8080"]);
+        let pool_address = regtest::address(1).to_string();
+        let monero = config_of(&NewNode { pool_address, daemons: Vec::new(), ..node() });
+        assert_eq!(monero.daemon.urls, ["http://127.0.0.1:18081"]);
+        assert_eq!(monero.stratum.listen[0].port(), 3333);
+        assert_eq!((monero.pool.coin.as_str(), monero.coin_configs().len()), ("monero", 1));
     }
 
     #[test]
@@ -199,7 +227,9 @@ mod tests {
         assert_rejected(NewNode { pool_address, ..node() }, "pool.address");
         let id = 0;
         assert_rejected(NewNode { id, ..node() }, "node.id: must be at least 1");
-        let daemons = Vec::new();
+        let (network, pool_address) = ("stagenet".into(), regtest::address(1).to_string());
+        assert_rejected(NewNode { network, pool_address, ..node() }, "address: invalid Monero");
+        let daemons = vec!["ftp://host".into()];
         assert_rejected(NewNode { daemons, ..node() }, "daemon.urls");
     }
 }

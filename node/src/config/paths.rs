@@ -18,7 +18,8 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
     };
     resolve("node.data_directory", &mut raw.node.data_directory)?;
     resolve_coin(config, raw.wallet.as_mut(), &mut raw.stratum)?;
-    for kind in crate::coins::all() {
+    resolve_options(config, &mut raw.options)?;
+    for kind in raw.kinds() {
         if let Some(coin) = raw.coins.get_mut(&kind.coin().name) {
             resolve_coin(config, coin.wallet.as_mut(), &mut coin.stratum)
                 .and_then(|()| resolve_options(config, &mut coin.options))
@@ -95,10 +96,15 @@ fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), Confi
     Ok(())
 }
 
+/// Joins `path` to the directory of the configuration file.
+pub(super) fn beside(config: &Path, path: impl AsRef<Path>) -> PathBuf {
+    config.parent().unwrap_or(Path::new("")).join(path)
+}
+
 /// Resolves one path. A path that needs shell expansion or has surrounding whitespace is rejected
 /// unless it exists literally.
 fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
-    let resolved = config.parent().unwrap_or(Path::new("")).join(path);
+    let resolved = crate::service::locate(beside(config, path));
     let text = path.to_string_lossy();
     let needs_expansion = text.starts_with(['~', '$', '%']);
     let is_plain = !needs_expansion && !text.is_empty() && trimmed(&text) == text;

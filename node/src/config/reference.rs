@@ -26,7 +26,8 @@ Using both names in one file, or setting one key with two variables, is an error
 const COINS: &str = "
 ## `[coins.NAME]`
 
-The top-level sections configure XELIS. Each other coin has the sections `pool`, `daemon`, `wallet`, `stratum`, `payout`, `settings`, `price` and `public` below `[coins.NAME]`, with the same keys; `pool` and `daemon` are required.
+The top-level sections configure the default coin, `pool.coin`, with the defaults and the `[options]` that are listed for it below.
+Each other coin has the sections `pool`, `daemon`, `wallet`, `stratum`, `payout`, `settings`, `price` and `public` below `[coins.NAME]`, with the same keys; `pool` and `daemon` are required.
 Amounts are in the coin's own atomic unit, and some defaults depend on the coin.
 A coin inherits nothing from the top-level sections, except `pool_name`, `miner_host` and `contact_url` from `[public]`.
 `public.node_name`, `public.region`, `public.api_url`, `settings.registration` and `settings.operator_second_factor` exist only at the top level.
@@ -53,7 +54,7 @@ fn write_coin(text: &mut String, kind: &dyn CoinKind) {
     // Writing to a string cannot fail.
     let _ = write!(
         text,
-        "\n## `[coins.{name}]`\n\nThese defaults differ from those of the top-level sections:\n\n\
+        "\n## `[coins.{name}]`\n\nThese defaults differ from those for XELIS:\n\n\
          ```toml\n{defaults}\n```\n"
     );
     if let Some(root) = &kind.options_schema() {

@@ -19,7 +19,6 @@ use super::gateways;
 use super::health_watch::HealthWatch;
 use super::price::PriceFeed;
 use super::sampler::{HealthSampler, Observations};
-use crate::coins::ChainClock;
 use crate::config::Config;
 use crate::system::SystemClock;
 
@@ -47,7 +46,7 @@ impl Background {
         }
         let time = ClockMonitor::new(
             raft.clone(),
-            ChainClock::new(&config.coin(None)?)?,
+            config.raw.default_kind().clock(&config.coin(None)?)?,
             observed.clone(),
             registry,
         )?;
@@ -70,6 +69,10 @@ impl Background {
                 polling.await;
             });
         }
+        let joins = stop.clone().run_until_cancelled_owned(admin.clone().finish_joins());
+        tasks.spawn(async move {
+            joins.await;
+        });
         tasks.spawn(sampler.run(stop.clone()));
         if let Some(archive) = archive {
             tasks.spawn(archive.run(raft.clone(), stop.clone()));

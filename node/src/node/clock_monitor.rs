@@ -19,8 +19,7 @@ use raftpool_raft::{ChangeError, RaftNode};
 use tokio::time::{Instant, sleep};
 
 use super::sampler::Observations;
-use crate::clock::{ClockGuard, TOLERANCE_MS, agree, confirmed_time, majority_time};
-use crate::coins::ChainClock;
+use crate::clock::{ChainClock, ClockGuard, TOLERANCE_MS, agree, confirmed_time, majority_time};
 use crate::formatting::duration;
 use crate::system::{guard_clock, now_ms, wall_ms};
 
@@ -38,7 +37,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct ClockMonitor {
     guard: &'static ClockGuard,
     raft: Arc<RaftNode>,
-    chain: ChainClock,
+    chain: Box<dyn ChainClock>,
     observed: Arc<Observations>,
     offset: IntGauge,
 }
@@ -51,7 +50,7 @@ pub(super) fn ledger_time_ms(raft: &RaftNode) -> u64 {
 impl ClockMonitor {
     pub(super) fn new(
         raft: Arc<RaftNode>,
-        chain: ChainClock,
+        chain: Box<dyn ChainClock>,
         observed: Arc<Observations>,
         registry: &Registry,
     ) -> prometheus::Result<Self> {

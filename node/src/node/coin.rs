@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use super::live_info::wait_reason;
 use super::sampler::RecentInterval;
 use super::serving::ServingSlot;
-use crate::coins::{self, ChainConstants, CoinKind};
+use crate::coins::{ChainConstants, CoinKind};
 use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
 use crate::formatting::error_chain;
 
@@ -72,10 +72,10 @@ impl NodeCoin {
         registry: &Registry,
     ) -> anyhow::Result<NodeCoins> {
         let mut all = Vec::new();
-        for kind in coins::all() {
+        for kind in config.raw.kinds() {
             let mut coin = Self::new(kind, config, raft, registry);
             if coin.id.is_default() {
-                coin.mark_added(&config.raw.pool.network.to_string())?;
+                coin.mark_added(&config.raw.pool.network)?;
             } else if let Ok(Some((_, settings))) = coin.find_in_ledger() {
                 // The coin's own task reports any error.
                 coin.constants = kind.constants(&settings.network);
@@ -97,7 +97,7 @@ impl NodeCoin {
             Some(own) => (own.sections.pool.network.clone(), own.sections.public.clone()),
             // Until the ledger has the coin, its network is assumed to be that of the default coin.
             None => (
-                config.raw.pool.network.to_string(),
+                config.raw.pool.network.clone(),
                 PublicSection::default().inheriting(&config.raw.public),
             ),
         };
@@ -133,6 +133,7 @@ impl NodeCoin {
     /// Returns the pool's public information and the chain's constants.
     pub(super) fn about(&self) -> PoolMetadata {
         let public = self.public.clone();
+        let stratum = self.config.as_ref().map(|config| &config.sections.stratum);
         PoolMetadata {
             pool_name: public.pool_name,
             contact_url: public.contact_url,
@@ -144,6 +145,7 @@ impl NodeCoin {
             algorithm: self.constants.algorithm,
             family: self.constants.family,
             miningcore_pool_ids: public.miningcore_pool_ids,
+            difficulty_range: stratum.map(|it| (it.minimum_difficulty, it.maximum_difficulty)),
         }
     }
 
@@ -253,6 +255,14 @@ impl NodeCoin {
         let not_mining =
             self.not_mining.lock().clone().filter(|not_mining| not_mining.is_failure)?;
         Some(format!("cannot start {}: {}", self.name(), not_mining.reason))
+    }
+
+    /// Returns the reason if this node does not serve the coin's miners.
+    pub(super) fn availability(&self, raft: &RaftNode) -> Result<(), String> {
+        match self.serving.inspect_mining(|mining| mining.availability.current()) {
+            Some(current) => current.map_err(|reason| reason.to_string()),
+            None => Err(self.wait_reason(raft)),
+        }
     }
 
     /// Returns the reason why the coin has no mining server.

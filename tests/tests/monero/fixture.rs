@@ -187,7 +187,7 @@ payout_interval_ms = 200
 }
 
 /// Refreshes a wallet with retries, because its first call to a restarted daemon fails.
-async fn refresh(wallet: &RegtestWallet) -> Result<()> {
+pub async fn refresh(wallet: &RegtestWallet) -> Result<()> {
     wait::until("a wallet scans the chain", DEADLINE, || async {
         wallet.client().refresh().await?;
         Ok(Some(()))

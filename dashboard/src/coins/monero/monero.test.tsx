@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
 import { checkAddress, shortAddress } from "@/lib/address";
-import { selectCoin } from "@/lib/coin";
+import { prefixOf, selectCoin } from "@/lib/coin";
 import { openSite } from "@/testing/coins";
 import { OWNED } from "@/testing/owner";
 import monero from ".";
@@ -95,4 +95,18 @@ test("a password is reset with a Monero wallet", async () => {
       { body: { wallet: { address: STANDARD, signature: SIGNATURE } } },
     ]),
   );
+});
+
+test("as the default coin, Monero has the paths without a prefix", async () => {
+  const block = { id: "default-coin", type: "application/json", text: JSON.stringify(MONERO) };
+  document.head.append(Object.assign(document.createElement("script"), block));
+  const { asked } = await openSite("/coins/monero/blocks", [], {
+    "/api/v1/coins": { coins: [MONERO] },
+  });
+  await screen.findByRole("heading", { level: 1, name: "Blocks" });
+  expect(location.pathname).toBe("/blocks");
+  expect(asked.filter(({ path }) => path.startsWith(API))).toEqual([]);
+  expect(checkAddress(STANDARD).ok).toBe(true);
+  expect(prefixOf("xelis")).toBe("/coins/xelis");
+  expect(document.body.textContent).not.toMatch(/xel/i);
 });

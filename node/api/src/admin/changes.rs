@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
-use raftpool_ledger::coin::{CoinCluster, CoinId, Currency};
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::operators::{by_operator, by_operator_if_unchanged};
@@ -52,6 +52,8 @@ pub struct AdminDeps {
     pub drain: Arc<dyn DrainControl>,
     /// The coins, starting with the default coin. Each is served as soon as the ledger has it.
     pub coins: Vec<AdminCoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
     pub backups: Arc<dyn BackupControl>,
     /// Verifies the ledger and its archive.
     pub verifier: Arc<dyn super::Verifier>,
@@ -156,7 +158,7 @@ impl Admin {
     /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
     pub(super) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
         let reader = Reader::new(Arc::clone(&deps.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
-        let coins = Coins::new(&reader, deps.coins.iter().map(|coin| coin.id));
+        let coins = Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id));
         let controls = deps.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
         let controls = Arc::new(BTreeMap::from_iter(controls));
         let admins = deps.coins.into_iter().map(|coin| {

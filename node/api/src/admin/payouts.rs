@@ -155,7 +155,7 @@ async fn abandon(
 fn check_nonce_used(admin: &Admin, payout_id: u64) -> AdminResult<()> {
     let detail = match admin.payouts.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),
-        Some(_) if !admin.coin_id.is_default() => format!(
+        Some(_) if !admin.coins.get(admin.coin_id)?.params.is_implicit() => format!(
             "cannot confirm that another transaction has permanently superseded payout {payout_id}"
         ),
         Some(seen) => format!(

@@ -1,10 +1,11 @@
 //! Embeds the branding in the site's page, for the first paint and for previews of shared links.
 
+use serde::Serialize;
+
 use crate::dto::branding::Branding;
 
 /// Sets the page's title to the pool name and its description to the headline, and embeds the
-/// branding as a JSON data block. Browsers do not execute data blocks, so the content security
-/// policy needs no entry for it.
+/// branding as a JSON data block.
 pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     let mut html = html.to_owned();
     for (name, text) in [
@@ -18,13 +19,16 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     let (before, rest) = html.split_once("<title>")?;
     let (_, after) = rest.split_once("</title>")?;
     let title = escape_html(&branding.name);
+    let block = data_block("branding", branding)?;
+    Some(format!("{before}<title>{title}</title>{block}{after}"))
+}
+
+/// Returns an element with `value` as JSON. Browsers do not execute data blocks, so the content
+/// security policy needs no entry for it.
+pub(crate) fn data_block(id: &str, value: &impl Serialize) -> Option<String> {
     // Only `<` can close the script element, and in JSON it occurs only inside strings.
-    let data = serde_json::to_string(branding).ok()?;
-    let data = data.replace('<', "\\u003c");
-    Some(format!(
-        "{before}<title>{title}</title>\
-         <script type=\"application/json\" id=\"branding\">{data}</script>{after}"
-    ))
+    let data = serde_json::to_string(value).ok()?.replace('<', "\\u003c");
+    Some(format!("<script type=\"application/json\" id=\"{id}\">{data}</script>"))
 }
 
 /// Replaces the `content` attribute of a `meta` element. The attribute must directly follow the

@@ -15,7 +15,7 @@ use axum::response::Response;
 use axum::routing::get;
 use prometheus::Registry;
 use raftpool_ledger::Cluster;
-use raftpool_ledger::coin::{CoinCluster, CoinId};
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
@@ -49,6 +49,8 @@ pub struct HealthDeps {
     pub cluster: Arc<dyn Cluster>,
     /// The supported coins, including the default coin.
     pub coins: Vec<HealthCoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
 }
 
 /// The sources of one coin's readiness and metrics.
@@ -100,11 +102,11 @@ impl HealthServer {
 
 /// As on the API's listener, `/api/v1/coins/{name}/readyz` reaches that coin's router.
 fn router(deps: HealthDeps) -> Router {
-    let HealthDeps { cluster, coins } = deps;
+    let HealthDeps { cluster, coins, default_coin } = deps;
     // Probes never pass `min_index`, so reads do not need to wait.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
-    let scraped = MetricsScraper::new(reader.clone(), registries.collect());
+    let scraped = MetricsScraper::new(reader.clone(), &default_coin, registries.collect());
     let (mut routers, mut shared) = (BTreeMap::new(), None);
     for HealthCoinDeps { id, live, .. } in coins {
         let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
@@ -113,7 +115,7 @@ fn router(deps: HealthDeps) -> Router {
         let health = Health { checks: shared.for_coin(live, own_reader), scraped: scraped.clone() };
         routers.insert(id, coin_router(health));
     }
-    let served = Coins::new(&reader, routers.keys().copied());
+    let served = Coins::new(&reader, &default_coin, routers.keys().copied());
     by_coin(served, routers)
 }
 

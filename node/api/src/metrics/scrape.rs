@@ -24,9 +24,13 @@ pub(crate) struct MetricsScraper {
 }
 
 impl MetricsScraper {
-    pub(crate) fn new(reader: Reader, registries: BTreeMap<CoinId, Registry>) -> Self {
+    pub(crate) fn new(
+        reader: Reader,
+        default: &Coin,
+        registries: BTreeMap<CoinId, Registry>,
+    ) -> Self {
         Self {
-            coins: Coins::new(&reader, registries.keys().copied()),
+            coins: Coins::new(&reader, default, registries.keys().copied()),
             registries: Arc::new(registries),
             reader,
         }

@@ -20,7 +20,7 @@ use crate::health::Checks;
 use crate::metrics::{HttpMetrics, MetricsScraper, PoolCollector};
 use crate::origins::Origins;
 use crate::rate_limit::IpRateLimiter;
-use crate::reading::Reader;
+use crate::reading::{ARCHIVE_ROWS_MAX, DOWNLOAD_ARCHIVE_ROWS_MAX, Reader};
 use crate::site::Site;
 use crate::summary::PoolCache;
 
@@ -65,6 +65,7 @@ impl<'a> Shared<'a> {
         let cluster = || Arc::clone(&deps.cluster);
         let index_timeout = Duration::from_millis(config.min_index_timeout_ms);
         let reader = Reader::new(cluster(), config.reads_max, index_timeout);
+        let reader = reader.with_archive_budget(ARCHIVE_ROWS_MAX);
         let proxies: Arc<[IpNet]> = config.proxied_from.clone().into();
         let account_service = deps.accounts.clone().map(|accounts| {
             UserService::new(
@@ -73,7 +74,7 @@ impl<'a> Shared<'a> {
                 cluster(),
                 Arc::clone(&deps.clock),
                 Arc::clone(&default.issuer),
-                reader.lane(ACCOUNT_READS_MAX),
+                reader.lane(ACCOUNT_READS_MAX).with_archive_budget(DOWNLOAD_ARCHIVE_ROWS_MAX),
                 Arc::clone(&proxies),
             )
         });
@@ -83,16 +84,18 @@ impl<'a> Shared<'a> {
             config,
             deps,
             stopped,
-            coins: Coins::new(&reader, deps.coins.iter().map(|coin| coin.id)),
+            coins: Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id)),
             private: reader.lane(PRIVATE_READS_MAX),
-            downloads: reader.lane(config.downloads_max),
+            downloads: reader
+                .lane(config.downloads_max)
+                .with_archive_budget(DOWNLOAD_ARCHIVE_ROWS_MAX),
             earnings: reader.lane(EARNINGS_READS_MAX),
             pages: reader.lane(PAGE_READS_MAX),
             account_service,
-            scraper: MetricsScraper::new(reader.clone(), registries.collect()),
+            scraper: MetricsScraper::new(reader.clone(), &deps.default_coin, registries.collect()),
             http_metrics: http_metrics.map_err(ApiError::RegisterMetrics)?,
             checks: Checks::new(cluster(), Arc::clone(&default.live), reader.clone()),
-            site: Arc::new(Site::new(deps.site.clone())),
+            site: Arc::new(Site::new(deps.site.clone(), &deps.default_coin)),
             streams: Connections::new(config.event_streams_max, config.event_streams_per_ip_max),
             rate_limiter: IpRateLimiter::new(config.requests_per_minute_per_ip_max).map(Arc::new),
             proxies,
@@ -136,6 +139,7 @@ impl<'a> Shared<'a> {
             hub,
             site: Arc::clone(&self.site),
             miner_stats: Arc::default(),
+            activity: Arc::default(),
             weights: Arc::default(),
             pool,
             rates: self.rate_limiter.clone(),

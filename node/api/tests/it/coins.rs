@@ -249,7 +249,11 @@ async fn health_listener(pool: &TestPool, monero: HealthCoinDeps) -> Result<Heal
         live: pool.info.clone(),
         registry: pool.registry.clone(),
     };
-    let deps = HealthDeps { cluster: pool.cluster.clone(), coins: vec![xelis, monero] };
+    let deps = HealthDeps {
+        cluster: pool.cluster.clone(),
+        coins: vec![xelis, monero],
+        default_coin: Default::default(),
+    };
     Ok(HealthServer::start("127.0.0.1:0".parse()?, deps).await?)
 }
 

@@ -21,6 +21,7 @@ impl Probes {
     async fn start(pool: TestPool) -> anyhow::Result<Self> {
         pool.set_up()?;
         let deps = HealthDeps {
+            default_coin: Default::default(),
             cluster: pool.cluster.clone(),
             coins: vec![HealthCoinDeps {
                 id: CoinId::DEFAULT,

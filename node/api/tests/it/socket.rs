@@ -130,6 +130,7 @@ impl AdminSocket {
 /// Returns default dependencies, for tests that start their own admin socket.
 pub fn admin_deps(cluster: &Arc<MemoryCluster>) -> AdminDeps {
     AdminDeps {
+        default_coin: Default::default(),
         cluster: cluster.clone(),
         clock: Arc::new(TestClock),
         drain: Arc::new(TestDrain::default()),

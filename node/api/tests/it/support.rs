@@ -207,6 +207,7 @@ impl TestPool {
             registry: registry.clone(),
         };
         let deps = ApiDeps {
+            default_coin: Default::default(),
             miners,
             tls: tls.clone(),
             accounts: accounts.clone(),
@@ -330,6 +331,7 @@ fn about() -> PoolMetadata {
         algorithm: "XelisHash",
         family: "xelis",
         miningcore_pool_ids: vec!["xel1".into(), "xel1-solo".into()],
+        difficulty_range: Some((1_000, 9_000_000)),
         ..PoolMetadata::default()
     }
 }

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use clap::{Args, ValueEnum};
 use raftpool_api::CsvWriter;
 use raftpool_api::dto::coin::CoinSummary;
@@ -19,10 +19,11 @@ use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Date, OffsetDateTime};
 
 use super::read_stopped;
-use crate::admin_client::{AdminClient, is_not_running};
+use crate::admin_client::{AdminClient, AdminClientError, is_not_running};
 use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
 use crate::files::AtomicFile;
+use crate::formatting::sanitize;
 use crate::output::{Output, is_closed};
 use crate::pool_coin::PoolCoin;
 
@@ -130,15 +131,31 @@ async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
             let (_, id) = stored_coin(&config, option)?;
             export_stopped(&config, id, &selection, &mut writer)?;
         }
-        Err(error) => return Err(error),
+        Err(error) => return Err(explain_interruption(&client, error).await),
     }
     writer.finish()
+}
+
+/// Names the archive files that the node lacks. It can only abort a response that has begun, so the
+/// error itself has no cause.
+async fn explain_interruption(client: &AdminClient, error: anyhow::Error) -> anyhow::Error {
+    if !matches!(error.downcast_ref(), Some(AdminClientError::NoResponse { .. })) {
+        return error;
+    }
+    let status = client.get_long_running(paths::ARCHIVE).await;
+    let segments = status.map(|status| status.value.segments).unwrap_or_default();
+    let own = segments.into_iter().filter(|segment| segment.coin == client.coin().name);
+    let problems = Vec::from_iter(own.flat_map(|segment| segment.problems));
+    match problems.is_empty() {
+        true => anyhow!("cannot complete the export: {}; check the node's log", error.root_cause()),
+        false => anyhow!("cannot complete the export: {}", sanitize(&problems.join("; "))),
+    }
 }
 
 /// Resolves the selected coin from the ledger of a stopped node.
 fn stored_coin(config: &Config, option: &CoinOption) -> anyhow::Result<(PoolCoin, CoinId)> {
     if option.is_default(Access::Ordinary) {
-        return Ok((PoolCoin::default(), CoinId::DEFAULT));
+        return Ok((config.raw.default_kind().coin().into(), CoinId::DEFAULT));
     }
     let coins = read_stopped(config, |view| view.coins())?;
     let summaries: Vec<CoinSummary> = coins.iter().cloned().map(CoinSummary::from).collect();

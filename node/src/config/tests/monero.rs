@@ -95,3 +95,27 @@ fn coin_section_accepts_top_level_aliases() {
     let both = file(&format!("{section}\nobservation_interval_ms = 73"));
     check_error(&both, &[], "`coins.monero.payout.sighting_gap_ms` is an alias");
 }
+
+#[test]
+fn default_coin_takes_the_top_level_sections_and_its_own_defaults() {
+    let text = format!(
+        "[pool]\ncoin = \"Monero\"\nnetwork = \"regtest\"\naddress = \"{}\"\n\
+         [node]\ndata_directory = \"data\"\n[daemon]\nurls = \"127.0.0.1:2\"\n\
+         [options]\ndaemon_username = \"u\"\ndaemon_password_file = \"secret\"\n",
+        regtest::address(1)
+    );
+    let config = parse(&text, &[("RAFTPOOL__SETTINGS__REGISTRATION", "closed")]).unwrap();
+    let coin = config.coin(None).unwrap();
+    assert_eq!((config.coins().len(), coin.kind.coin().name.as_str()), (1, "monero"));
+    assert!(coin.kind.coin().params.id.is_default());
+    assert_eq!(coin.ledger_settings().unwrap().payout_threshold_atomic, 10_000_000_000);
+    assert_eq!(coin.sections.stratum.grace_heights, 0);
+    let password_file = coin.sections.options["daemon_password_file"].as_str();
+    assert_eq!(password_file, Some("/etc/raftpool/secret"));
+    assert!(config.coin(Some("xelis")).is_err());
+
+    check_error(&text.replace("Monero", "doge"), &[], "line 2, column 8: unknown coin `doge`");
+    check_error(&format!("{text}[coins.monero.pool]"), &[], "[coins.monero] is not allowed");
+    check_error(&format!("{text}[settings]\npayout_threshold_atomic = 0.5"), &[], "0.25 XMR");
+    check_error(&format!("{MINIMAL}[options]\nrandomx_mode = \"fast\""), &[], "has no options");
+}

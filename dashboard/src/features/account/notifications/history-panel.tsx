@@ -3,7 +3,7 @@ import { useCoins } from "@/api/coins";
 import { type Contact, contactsQuery, type Notice, notificationsQuery } from "@/api/notifications";
 import { shortAddress } from "@/lib/address";
 import { formatShortAmount } from "@/lib/amount";
-import { type Coin, DEFAULT_COIN } from "@/lib/coin";
+import { type Coin, defaultCoin } from "@/lib/coin";
 import { notices } from "@/lib/messages/notifications";
 import { formatCount } from "@/lib/number";
 import { State } from "@/ui/badge";
@@ -62,7 +62,7 @@ function aboutOf({ subjects, more, amount_atomic, coin }: Notice, coins: readonl
       name || worker || text || (address && shortAddress(address)),
   );
   // The history has the notifications of all coins, whichever the page shows.
-  const of = coin ? coins.find(({ name }) => name === coin) : DEFAULT_COIN;
+  const of = coin ? coins.find(({ name }) => name === coin) : defaultCoin;
   const amount = amount_atomic && of && `${formatShortAmount(amount_atomic, { of })} ${of.symbol}`;
   return [amount, ...new Set(names), more > 0 && messages.more(formatCount(more))]
     .filter(Boolean)
