@@ -55,6 +55,9 @@ pub struct Timing {
     pub handshake_timeout: Duration,
     /// Idle time after which a pool is considered dead. Pools ping about every 25 seconds.
     pub idle_timeout: Duration,
+    /// How long a pool may leave shares unanswered or reject all of them before the miner tries the
+    /// next one. It outlasts an election, and ends before a node gives up waiting for a quorum.
+    pub accept_timeout: Duration,
     /// Initial delay after all pools have failed. It doubles up to [`Timing::backoff_max`].
     pub backoff_min: Duration,
     /// Maximum delay between passes over the pools.
@@ -71,6 +74,7 @@ impl Default for Timing {
             connect_timeout: Duration::from_secs(5),
             handshake_timeout: Duration::from_secs(20),
             idle_timeout: Duration::from_secs(90),
+            accept_timeout: Duration::from_secs(9),
             backoff_min: Duration::from_millis(500),
             backoff_max: Duration::from_secs(30),
             return_interval: Duration::from_secs(60),

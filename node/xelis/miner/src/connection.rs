@@ -46,6 +46,8 @@ pub(crate) enum ConnectionError {
     Closed,
     #[error("no data from the pool for {0:?}")]
     Idle(Duration),
+    #[error("the pool has accepted no share for {0:?}")]
+    NotAccepting(Duration),
     #[error("the pool requested a reconnect")]
     Reconnect,
     #[error("subscription rejected: {0}")]

@@ -13,10 +13,13 @@ use crate::session::{End, PrimaryConnection, Session, Shared};
 
 /// A connection that lasts this long counts as healthy even without an accepted share.
 const HEALTHY_AFTER: Duration = Duration::from_secs(60);
+/// Limit on how often the return interval doubles.
+const RETURN_DOUBLINGS_MAX: u32 = 4;
 
 /// Mines until the miner shuts down.
 pub(crate) async fn mine(shared: &Shared, mut shares: mpsc::Receiver<FoundShare>) {
-    let mut failover = Failover { shared, pool_idx: 0, failures: 0, connections: 0 };
+    let mut failover =
+        Failover { shared, pool_idx: 0, failures: 0, connections: 0, wasted_visits: 0 };
     let mut reached = None;
     while !shared.cancel.is_cancelled() {
         let connection = match reached.take() {
@@ -41,6 +44,9 @@ struct Failover<'a> {
     failures: u32,
     /// Total number of connection attempts, used to number connections.
     connections: u64,
+    /// Consecutive sessions in which the primary pool sent jobs but accepted no share. Each doubles
+    /// the return interval, because every return to such a pool wastes work.
+    wasted_visits: u32,
 }
 
 impl Failover<'_> {
@@ -80,11 +86,18 @@ impl Failover<'_> {
         let primary: PrimaryConnection<'_> = if self.pool_idx == 0 {
             Box::pin(std::future::pending())
         } else {
-            Box::pin(wait_for_primary(shared, &mut self.connections))
+            let factor = 1 << self.wasted_visits.min(RETURN_DOUBLINGS_MAX);
+            let interval = shared.config.timing.return_interval.saturating_mul(factor);
+            Box::pin(wait_for_primary(shared, interval, &mut self.connections))
         };
         let (end, was_credited) = Session::new(shared, connection).run(shares, primary).await;
         if was_credited || started.elapsed() >= HEALTHY_AFTER {
             self.failures = 0;
+        }
+        if self.pool_idx == 0 {
+            let is_wasted =
+                !was_credited && matches!(end, End::Lost(ConnectionError::NotAccepting(_)));
+            self.wasted_visits = if is_wasted { self.wasted_visits.saturating_add(1) } else { 0 };
         }
         match end {
             End::Cancelled => {
@@ -130,10 +143,14 @@ fn jittered(backoff: Duration, seed: u64, failures: u32) -> Duration {
 }
 
 /// Retries the primary pool periodically until a connection succeeds.
-async fn wait_for_primary(shared: &Shared, connections: &mut u64) -> Box<Connection> {
+async fn wait_for_primary(
+    shared: &Shared,
+    interval: Duration,
+    connections: &mut u64,
+) -> Box<Connection> {
     let pool = &shared.config.pools[0];
     loop {
-        sleep(shared.config.timing.return_interval).await;
+        sleep(interval).await;
         *connections += 1;
         match Connection::open(*connections, pool, &shared.config).await {
             Ok(connection) => return Box::new(connection),

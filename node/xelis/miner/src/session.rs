@@ -20,6 +20,8 @@ use crate::stats::{Counters, SAMPLE_INTERVAL};
 
 /// Maximum number of shares that await a response. A pool that does not respond gets no more.
 const IN_FLIGHT_MAX: usize = 4096;
+/// Number of consecutive rejections that a working pool may send, for example for stale shares.
+const REJECTIONS_MAX: u32 = 2;
 
 /// State shared by the threads, the connection and the caller.
 #[derive(Debug)]
@@ -59,6 +61,10 @@ pub(crate) struct Session<'a> {
     in_flight: HashMap<u64, Instant>,
     next_id: u64,
     accepted: u64,
+    /// When the first share since the last accepted one was sent.
+    unaccepted_since: Option<Instant>,
+    /// Rejections since the last accepted share.
+    rejections: u32,
 }
 
 impl<'a> Session<'a> {
@@ -69,6 +75,8 @@ impl<'a> Session<'a> {
             in_flight: HashMap::new(),
             next_id: FIRST_SUBMIT_ID,
             accepted: 0,
+            unaccepted_since: None,
+            rejections: 0,
         }
     }
 
@@ -112,9 +120,26 @@ impl<'a> Session<'a> {
                     let _ = self.drain(shares).await;
                     return Ok(End::PrimaryRecovered(connection));
                 }
-                _ = sampler.tick() => shared.counters.sample(Instant::now()),
+                _ = sampler.tick() => {
+                    shared.counters.sample(Instant::now());
+                    self.check_acceptance()?;
+                }
                 () = sleep_until(idle_deadline) => return Err(ConnectionError::Idle(idle_timeout)),
             }
+        }
+    }
+
+    /// Fails if the pool wastes the miner's work and there is another pool to try. A node of version
+    /// 0.3.0 keeps sending jobs although it cannot store shares.
+    fn check_acceptance(&self) -> Result<(), ConnectionError> {
+        let config = &self.shared.config;
+        let timeout = config.timing.accept_timeout;
+        let is_overdue = |sent: &Instant| sent.elapsed() >= timeout;
+        let is_wasted = self.unaccepted_since.as_ref().is_some_and(is_overdue)
+            && (self.rejections > REJECTIONS_MAX || self.in_flight.values().any(is_overdue));
+        match is_wasted && config.pools.len() > 1 {
+            true => Err(ConnectionError::NotAccepting(timeout)),
+            false => Ok(()),
         }
     }
 
@@ -145,7 +170,9 @@ impl<'a> Session<'a> {
         let id = self.next_id;
         self.next_id += 1;
         // Insert before sending, so that the share counts as lost if sending fails.
-        self.in_flight.insert(id, Instant::now());
+        let now = Instant::now();
+        self.in_flight.insert(id, now);
+        self.unaccepted_since.get_or_insert(now);
         let worker = &self.shared.config.worker;
         let line = protocol::submit(id, worker, &share.job.job_id, share.nonce);
         self.connection.send(&line).await
@@ -179,6 +206,8 @@ impl<'a> Session<'a> {
         let reason = match result {
             Ok(Value::Bool(true)) => {
                 self.accepted += 1;
+                self.rejections = 0;
+                self.unaccepted_since = (!self.in_flight.is_empty()).then(Instant::now);
                 self.shared.counters.count_accepted();
                 let latency_ms = sent.elapsed().as_millis() as u64;
                 return self.shared.emit(MinerEvent::ShareAccepted { latency_ms });
@@ -186,6 +215,7 @@ impl<'a> Session<'a> {
             Ok(_) => "no reason given".to_owned(),
             Err(reason) => reason,
         };
+        self.rejections = self.rejections.saturating_add(1);
         self.shared.counters.count_rejected(&reason);
         self.shared.emit(MinerEvent::ShareRejected { reason });
     }

@@ -168,6 +168,31 @@ async fn miner_fails_over_when_authorization_is_denied() {
     assert_eq!(stats.pool, Some(second.address()));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn miner_fails_over_from_a_pool_that_sends_jobs_but_accepts_no_share() {
+    let no_quorum = json!({"code": 20, "message": "the pool's cluster has no quorum"});
+    for is_rejecting in [false, true] {
+        let (first, second) = (Pool::bind().await, Pool::bind().await);
+        let mut config = config(&[&first, &second]);
+        config.timing.accept_timeout = Duration::from_secs(1);
+        config.timing.return_interval = Duration::from_secs(3_600);
+        let miner = Miner::start(config).unwrap();
+        let mut peer = first.accept_and_log_in(1).await;
+        with_timeout(async {
+            while let Some(share) = peer.try_read().await {
+                if is_rejecting {
+                    peer.send(json!({"id": share["id"], "error": no_quorum})).await;
+                }
+            }
+        })
+        .await;
+        let mut peer = second.accept().await;
+        peer.read_handshake().await;
+        let error = miner.stats().last_error;
+        assert_eq!(error.as_deref(), Some("the pool has accepted no share for 1s"));
+    }
+}
+
 #[tokio::test]
 async fn miner_fails_over_from_unresponsive_pool() {
     let first = Pool::bind().await;
