@@ -31,6 +31,8 @@ pub struct ScriptedMiner {
     pub accepted: u64,
     /// Error messages of rejected shares.
     pub rejected: Vec<String>,
+    /// The pool's latest notice, which explains why it closes the connection.
+    close_message: String,
 }
 
 impl ScriptedMiner {
@@ -57,6 +59,7 @@ impl ScriptedMiner {
             pending: HashMap::new(),
             accepted: 0,
             rejected: Vec::new(),
+            close_message: String::new(),
         };
         miner.send(&json!({"id":1,"method":"mining.subscribe","params":["raftpool-tests/1",["xel/v3"]]})).await?;
         miner
@@ -140,7 +143,8 @@ impl ScriptedMiner {
 
     async fn read(&mut self) -> Result<Value> {
         let line = self.reader.next_line().await;
-        let line = line.context("read")?.context("the pool closed the connection")?;
+        let closed = || format!("the pool closed the connection{}", self.close_message);
+        let line = line.with_context(closed)?.with_context(closed)?;
         let message: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
         self.handle_message(&message)?;
         Ok(message)
@@ -165,6 +169,7 @@ impl ScriptedMiner {
             Some("mining.set_difficulty") => {
                 self.difficulty = message["params"][0].as_u64().context("difficulty")?;
             }
+            Some("mining.print") => self.close_message = format!(": {}", message["params"][1]),
             Some(_) => {}
             None => self.handle_response(message)?,
         }
@@ -188,7 +193,7 @@ impl ScriptedMiner {
                     false => self.rejected.push(message["error"]["message"].to_string()),
                 }
             }
-            None => {}
+            None => self.close_message = format!(": {}", message["error"]["message"]),
         }
         Ok(())
     }

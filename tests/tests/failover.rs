@@ -1,10 +1,7 @@
-//! Node failures as seen by miners (guarantees P5, P6 and P7), and the use of other nodes' daemons.
-//!
-//! The capacity benchmark measures how long an interruption lasts. These tests check only the
-//! behaviour, with relaxed timing, because all processes share a few cores.
+//! Node failures as seen by miners (guarantee P7), and the use of other nodes' daemons.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{
@@ -19,10 +16,6 @@ use serde_json::{Value, json};
 
 /// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 150;
-/// Timeout for one message from the pool.
-const READ_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a node waits for a quorum before it rejects a share.
-const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
 /// Starts a cluster on an idle chain. On a growing chain, a half-second stall would make a share
 /// stale or orphan a block.
@@ -61,84 +54,6 @@ async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
 async fn submit_share(miner: &mut ScriptedMiner) -> Result<()> {
     submit_for_newest_job(miner).await?;
     miner.read_responses().await
-}
-
-/// Produces two blocks, and waits for a job after each.
-async fn expect_jobs(pool: &ClusterPool, miner: &mut ScriptedMiner) -> Result<()> {
-    for _ in 0..2 {
-        let block = json!({"count": 1});
-        pool.network.control("produce_blocks", block).await?;
-        while miner.read_one(READ_TIMEOUT).await?["method"] != json!("mining.notify") {}
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn followers_keep_sending_jobs_when_the_leader_is_killed() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
-    let leader = pool.leader().await?;
-    let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
-    let mut miners = Vec::new();
-    for node in &others {
-        let mut miner = connect(&pool, *node, "patient").await?;
-        submit_share(&mut miner).await?;
-        miners.push(miner);
-    }
-    // An election could finish before the next job, so freeze the second voter to delay it.
-    let voter = pool.member(others[1])?;
-    voter.process.freeze().await?;
-    pool.member(leader)?.process.kill().await;
-    let waiting = &mut miners[0];
-    let submitted = Instant::now();
-    submit_for_newest_job(waiting).await?;
-    expect_jobs(&pool, waiting).await?;
-    ensure!(waiting.accepted == 1, "accepted without a quorum");
-    // The share survives the election, unless a slow machine exceeds the node's quorum timeout.
-    let may_be_rejected = |miner: &ScriptedMiner| {
-        let has_expired = submitted.elapsed() >= NO_QUORUM_WAIT;
-        let mut rejections = miner.rejected.iter();
-        rejections.all(|message| has_expired && message.contains("no quorum"))
-    };
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.rejected);
-    voter.process.thaw().await?;
-    waiting.read_responses().await?;
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.rejected);
-    wait::until("another node leads", DEADLINE, || async {
-        Ok(pool.leader_now().await.filter(|new| *new != leader))
-    })
-    .await?;
-    for (node, miner) in others.iter().zip(&mut miners) {
-        let before = miner.accepted;
-        submit_share(miner).await?;
-        ensure!(miner.accepted > before, "node {node}: {:?}", miner.rejected);
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn without_quorum_jobs_continue_and_shares_are_rejected() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
-    let mut miner = connect(&pool, 1, "lonely").await?;
-    submit_share(&mut miner).await?;
-    for node in [2, 3] {
-        pool.member(node)?.process.kill().await;
-    }
-    miner.submit_fresh(1).await?;
-    expect_jobs(&pool, &mut miner).await?;
-    miner.read_responses().await?;
-    expect_jobs(&pool, &mut miner).await?;
-    let rejection = miner.rejected.last().context("a refusal")?;
-    ensure!(rejection.contains("no quorum"), "{rejection}");
-    let ready = pool.member(1)?.process.api("/readyz").await;
-    ensure!(ready.is_err(), "nobody is to be sent here: {ready:?}");
-
-    for node in [2, 3] {
-        pool.member(node)?.process.start(&[]).await?;
-    }
-    pool.wait_healthy(HEALING_DEADLINE).await?;
-    submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 2, "{:?}", miner.rejected);
-    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]

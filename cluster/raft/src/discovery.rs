@@ -82,7 +82,8 @@ impl RaftNode {
             return None;
         }
         let mut text = format!(
-            "no contact with a leader for {} s; the other members expect this node at {known}",
+            "cannot reach the leader: no contact for {} s; the other members expect this node at \
+             {known}",
             since_contact.as_secs()
         );
         if known != self.address {

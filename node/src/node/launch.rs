@@ -20,13 +20,14 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, Settings};
 use raftpool_ledger::{COINS_VERSION, Cluster, Outcome, compose};
 use raftpool_raft::RaftNode;
+use raftpool_stratum::Availability;
 use tokio::sync::Notify;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::bootstrap::BootstrapError;
 use super::coin::NodeCoin;
 use super::drain::DrainState;
-use super::serving::{Mining, Serving, stratum_config};
+use super::serving::{Mining, Serving, start_monitor, stratum_config};
 use super::test_hooks::TestHooks;
 use super::{bootstrap, endpoints};
 use crate::coins::{self, Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
@@ -37,6 +38,8 @@ use crate::system::now_ms;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Delay between attempts to add a coin.
 const ADD_INTERVAL: Duration = Duration::from_secs(3);
+/// How long a new mining server may take to admit miners before its listeners are announced anyway.
+const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The delay after a failure doubles from the first value to the second.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
@@ -76,9 +79,10 @@ impl Launcher {
         bootstrap::check_network(config).await?;
         let chain = self.connect(coin, config.clone(), params)?;
         let registry = coin.registry.clone();
-        let mining = self.start_mining(coin, &*chain, config, registry).await?;
+        let mining = self.start_mining(coin, &chain, config, registry).await?;
         self.start_payouts(coin, chain)?;
-        self.admit_miners(coin, mining);
+        coin.record_waiting("starting the mining server".into());
+        self.admit_miners(coin, mining).await;
         Ok(settings)
     }
 
@@ -132,7 +136,7 @@ impl Launcher {
             return;
         };
         coin.record_waiting("starting the mining server".into());
-        while let Err(error) = self.try_mining(coin, &*chain, config).await {
+        while let Err(error) = self.try_mining(coin, &chain, config).await {
             backoff.after(coin, error).await;
         }
         self.listening.notify_one();
@@ -193,14 +197,14 @@ impl Launcher {
     async fn try_mining(
         &self,
         coin: &NodeCoin,
-        chain: &dyn Chain,
+        chain: &Arc<dyn Chain>,
         config: &CoinConfig,
     ) -> anyhow::Result<()> {
         let registry = Registry::new();
         let starting = self.start_mining(coin, chain, config, registry.clone());
         let mining = starting.await?;
         coin.registry.register(Box::new(NestedRegistry(registry)))?;
-        self.admit_miners(coin, mining);
+        self.admit_miners(coin, mining).await;
         Ok(())
     }
 
@@ -223,7 +227,6 @@ impl Launcher {
             cluster: self.cluster_for(coin),
             registry: coin.registry.clone(),
             step_hook: self.hooks.step_hook.clone(),
-            hides_peer_wallets: self.hooks.hides_peer_wallets,
             disabled_gateways: coin.disabled_gateways(),
         });
         coin.serving.put(Serving {
@@ -237,12 +240,13 @@ impl Launcher {
     async fn start_mining(
         &self,
         coin: &NodeCoin,
-        chain: &dyn Chain,
+        chain: &Arc<dyn Chain>,
         config: &CoinConfig,
         registry: Registry,
     ) -> anyhow::Result<Mining> {
-        let cluster = self.cluster_for(coin);
+        let (cluster, availability) = (self.cluster_for(coin), Availability::new());
         let deps = MiningDeps {
+            availability: availability.clone(),
             config: stratum_config(config)?,
             identity: bootstrap::identity(&*cluster, &self.node, now_ms())?,
             cluster,
@@ -250,12 +254,17 @@ impl Launcher {
         };
         let stratum = chain.start_mining(deps).await;
         let stratum = stratum.context("cannot start the mining server")?;
-        Ok(Mining { endpoints: endpoints::advertised(config, stratum.local_addresses())?, stratum })
+        let endpoints = endpoints::advertised(config, stratum.local_addresses())?;
+        let (raft, chain) = (self.raft.clone(), chain.clone());
+        let _monitor = start_monitor(coin.name(), availability.clone(), raft, chain);
+        Ok(Mining { stratum, endpoints, availability, _monitor })
     }
 
     /// Installs the mining server. It starts closed if the node is already disconnecting miners or
     /// is drained.
-    fn admit_miners(&self, coin: &NodeCoin, mining: Mining) {
+    async fn admit_miners(&self, coin: &NodeCoin, mining: Mining) {
+        // A script that connects as soon as the listeners are announced should be served.
+        let _ = timeout(ANNOUNCE_TIMEOUT, mining.availability.until_available()).await;
         coin.serving.put_mining(mining);
         // Under the slot's lock, so that a concurrent `undrain` reopens the server afterwards.
         coin.serving.inspect_mining(|mining| {
@@ -267,7 +276,7 @@ impl Launcher {
     }
 
     fn cluster_for(&self, coin: &NodeCoin) -> Arc<dyn Cluster> {
-        CoinCluster::wrap(self.hooks.wrap(self.raft.clone()), coin.id)
+        CoinCluster::wrap(self.raft.clone(), coin.id)
     }
 }
 

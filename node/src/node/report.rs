@@ -41,6 +41,10 @@ const DAY_MS: u64 = 86_400_000;
 /// Fault kind for an expired peer certificate or CA certificate.
 pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
 
+/// The name of [`CUT_OFF_FAULT`](raftpool_api::panel::CUT_OFF_FAULT) between nodes. Version 0.3.0
+/// treats any kind that it does not know as a payout alarm.
+pub(super) const CUT_OFF_WIRE_FAULT: &str = "address";
+
 /// Fault kind for a configured coin that cannot be added to the ledger.
 const COIN_FAULT: &str = "coin";
 
@@ -141,8 +145,9 @@ impl Reporter {
         report.is_unconfigured = coin.config.is_none();
         let served = coin.serving.inspect(|serving| add_serving_state(&mut report, serving));
         let mut health = served.unwrap_or_default();
-        if !report.serving && report.waiting_reason.is_empty() {
-            report.waiting_reason = coin.wait_reason(&self.raft);
+        match coin.availability(&self.raft) {
+            Ok(()) => report.serving = true,
+            Err(reason) => report.waiting_reason = reason,
         }
         for fault in faults {
             report.errors.push(fault.detail.clone());
@@ -194,10 +199,11 @@ impl Reporter {
             ("notifications", channels.and_then(|it| it.failing(now_ms))),
             (EXPIRED_FAULT, expired),
             ("certificate_reload", reload),
+            ("ca_key", self.raft.authority_problem()),
             ("stopped", status.stopped),
             ("diverged", status.divergence),
             ("twin", status.duplicate),
-            ("address", status.address_problem),
+            (CUT_OFF_WIRE_FAULT, status.address_problem),
             ("distance", latency_error(&status.round_trips, limit)),
             ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
             (KEY_FAULT, self.observed.key_status.borrow().problem.clone()),
@@ -342,11 +348,6 @@ fn fault(kind: &str, detail: &str) -> Fault {
 fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let mut faults = Vec::new();
     if let Some(mining) = &serving.mining {
-        let mut conditions = serving.chain.conditions().into_iter();
-        match conditions.find(|condition| !condition.met && !condition.is_hint) {
-            Some(unmet) => report.waiting_reason = unmet.detail,
-            None => report.serving = true,
-        }
         report.connections = mining.stratum.connections() as u64;
         if let Some(detail) = serving.chain.jobs_fault() {
             faults.push(fault(JOBS_FAULT, &detail));

@@ -60,8 +60,8 @@ pub trait Dialect<C: Coin>: Send {
         Next::Continue
     }
 
-    /// Writes a request to connect elsewhere. Called when the node is drained or shut down, after
-    /// the responses to pending shares and before the close message.
+    /// Writes a request to connect elsewhere. Called when the node is drained, unavailable or shut
+    /// down, after the responses to pending shares and before the close message.
     fn redirect(&mut self, _context: &Context<C>) {}
 
     /// Writes a message that the miner responds to, or at least treats as a keepalive.

@@ -12,6 +12,7 @@ use tokio_util::task::TaskTracker;
 use crate::abuse::bans::Bans;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::new_workers::NewWorkers;
+use crate::availability::Availability;
 use crate::client::Client;
 use crate::difficulty::load::ShortestInterval;
 use crate::login::authorize::Authorizer;
@@ -28,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) metrics: Metrics,
+    pub(crate) availability: Availability,
 
     /// Stops accepting and drains connections.
     pub(crate) drain: CancellationToken,

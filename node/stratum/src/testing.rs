@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::eviction::Ticket;
+use crate::availability::Availability;
 use crate::client::{Client, ConnectionInfo, ShareResponse};
 use crate::config::StratumConfig;
 use crate::context::Context;
@@ -49,6 +50,7 @@ pub(crate) fn deps(cluster: Arc<dyn Cluster>) -> StratumDeps {
         clock: Arc::new(FixedClock),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
+        availability: Availability::always(),
     }
 }
 
@@ -85,7 +87,7 @@ pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionL
     let mut config = StratumConfig::new(Vec::new());
     change(&mut config);
     let blocked_addresses = Arc::new(BlockedAddresses::new(config.bans));
-    ConnectionLimits::new(&config, blocked_addresses, metrics().abuse.shed)
+    ConnectionLimits::new(&config, blocked_addresses, Availability::always(), metrics().abuse.shed)
 }
 
 /// Returns the info of a loopback connection.

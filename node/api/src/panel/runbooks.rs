@@ -1,7 +1,9 @@
 //! The runbooks in `ops/runbooks` that findings link to. They are embedded in the binary, because
 //! operators need them when little else works.
 
-use super::health::{JOBS_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT};
+use super::health::{
+    CUT_OFF_FAULT, JOBS_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
+};
 use crate::dto::panel::Severity;
 
 /// Declares alerts named after their runbooks, so that a missing runbook fails the build.
@@ -60,7 +62,7 @@ impl Alert {
     /// what to do.
     pub(super) fn from_fault(kind: &str) -> Option<Self> {
         Some(match kind {
-            "twin" | "address" | "coin" => return None,
+            "twin" | CUT_OFF_FAULT | "coin" => return None,
             "clock" | "ledger_time" => Self::ClockWrong,
             "disk_low" => Self::DiskLow,
             "disk_full" => Self::DiskFull,
@@ -69,12 +71,13 @@ impl Alert {
             "dry_run" => Self::CommandRejected,
             "notifications" => Self::NoticesStuck,
             "certificate_expired" => Self::CertificateExpired,
-            "certificate_reload" => Self::CertificateFaulty,
+            "certificate_reload" | "ca_key" => Self::CertificateFaulty,
             "accounts_key" => Self::AccountsKeyMismatch,
             "stopped" => Self::NodeStopped,
             "diverged" => Self::LedgerDiverged,
             "distance" => Self::LeaderChangesOften,
             "certificate" => Self::CertificateExpiring,
+            STALLED_FAULT => Self::FollowerLags,
             JOBS_FAULT => Self::JobsStopped,
             TEST_MODE_FAULT => Self::TestModeOnMainnet,
             PRICE_SOURCE_FAULT => Self::PriceSourceFaulty,

@@ -24,8 +24,8 @@ pub const TIP_POLL_INTERVAL: Duration = Duration::from_millis(250);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// How long jobs are still served without a daemon or hasher. Restarting either should not
-/// disconnect all miners.
-const OUTAGE_MAX: Duration = Duration::from_secs(20);
+/// disconnect all miners, but guarantee P6 releases them within 15 seconds.
+const OUTAGE_MAX: Duration = Duration::from_secs(12);
 
 /// The minimum block reward excluding fees, and that of every mainnet block since 2022.
 const TAIL_EMISSION_ATOMIC: u64 = 600_000_000_000;

@@ -16,7 +16,7 @@ use raftpool_ledger::{Clock, Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
 use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, default_config, start};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -78,6 +78,7 @@ impl Clock for FixedClock {
 pub struct Pool {
     pub server: StratumServer,
     pub feed: Feed,
+    pub availability: Availability,
     pub memory: Arc<MemoryCluster>,
     pub cluster: Arc<dyn Cluster>,
     pub daemons: [Arc<FakeDaemon>; 2],
@@ -118,16 +119,18 @@ impl Pool {
             reconnect_to: None,
         };
         change(&mut config, &mut monero);
+        let availability = Availability::always();
         let parts = StratumDeps {
             cluster: cluster.clone(),
             clock: Arc::new(FixedClock),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch: 1 },
+            availability: availability.clone(),
         };
         let (server, feed) = start(config, parts, monero).await.unwrap();
         set.poll().await;
         wait_until(|| feed.status().is_mining()).await;
-        Self { server, feed, memory, cluster, daemons, set, hasher, registry }
+        Self { server, feed, memory, cluster, daemons, set, hasher, registry, availability }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -165,6 +168,18 @@ impl Pool {
         let worker =
             cluster::read(&*self.cluster, |state| LedgerView::new(state).worker(MINER, worker));
         worker.unwrap().map_or(0, |worker| worker.shares)
+    }
+
+    /// Credits a share as if another node had accepted it.
+    pub fn credit(&self, share: Share) {
+        let mut commands = self.memory.proposals().into_iter();
+        let batch = commands.find(|command| matches!(command.body, Some(Body::CreditShares(_))));
+        let mut command = batch.unwrap();
+        if let Some(Body::CreditShares(batch)) = &mut command.body {
+            batch.batch.as_mut().unwrap().node_id = 2;
+            batch.shares = vec![share];
+        }
+        self.memory.propose_now(command).unwrap();
     }
 
     pub fn last_share(&self) -> Share {

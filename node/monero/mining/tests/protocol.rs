@@ -161,6 +161,23 @@ async fn jobs_are_unique_and_evicted_job_is_stale() {
 }
 
 #[tokio::test]
+async fn a_node_that_cannot_commit_redirects_its_miners_and_rejects_logins() {
+    let target = Some(("pool.example".to_owned(), 3333));
+    let pool = Pool::start_with(|_, monero| monero.reconnect_to = target).await;
+    let mut socket = pool.socket().await;
+    socket.call("login", json!({"login": MINER})).await;
+    let no_leader = || std::future::ready(Err("no leader".to_owned()));
+    tokio::select! {
+        () = pool.availability.monitor(no_leader, || Ok(())) => {}
+        _ = pool.availability.until_unavailable() => {}
+    }
+    assert_eq!(socket.read().await["method"], "client.reconnect");
+    assert_error(&socket.read().await, "cannot store shares");
+    assert_eq!(socket.read().await, Value::Null);
+    assert_error(&pool.socket().await.read().await, "cannot store shares");
+}
+
+#[tokio::test]
 async fn a_drain_redirects_miners_only_to_a_configured_address() {
     for target in [None, Some(("pool.example".to_owned(), 3333))] {
         let is_redirected = target.is_some();
@@ -177,4 +194,28 @@ async fn a_drain_redirects_miners_only_to_a_configured_address() {
         assert_eq!(socket.read().await, Value::Null);
         pool.server.shutdown().await;
     }
+}
+
+#[tokio::test]
+async fn password_names_the_worker_and_only_a_known_worker_may_resemble_a_payment_id() {
+    const ID: &str = "0123456789abcdef";
+    let pool = Pool::start().await;
+    let mut socket = pool.socket().await;
+    let params = json!({"login": MINER, "pass": "rack7:anna@mail.example"});
+    assert_eq!(socket.call("login", params).await["result"]["status"], "OK");
+    assert_eq!(pool.server.sessions()[0].worker, "rack7");
+
+    pool.connect(1).await.unwrap().mine_share().await.unwrap();
+    let mut share = pool.last_share();
+    let log_in = async |separator: char| {
+        let params = json!({"login": format!("{MINER}{separator}{ID}"), "pass": "x"});
+        pool.socket().await.call("login", params).await
+    };
+    for separator in ['.', '+'] {
+        assert_error(&log_in(separator).await, "use your exchange's integrated address");
+    }
+    // An earlier release credited this worker.
+    share.worker = ID.into();
+    pool.credit(share);
+    assert_eq!(log_in('.').await["result"]["status"], "OK");
 }

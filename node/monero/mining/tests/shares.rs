@@ -105,7 +105,7 @@ async fn hasher_failure_does_not_count_against_miner() {
 }
 
 #[tokio::test]
-async fn without_quorum_shares_are_rejected_and_jobs_continue() {
+async fn share_is_rejected_when_its_quorum_wait_ends() {
     let pool = Pool::start_with(|config, _| config.no_quorum_wait_ms = 100).await;
     let mut miner = pool.connect(4).await.unwrap();
     pool.memory.fail_next(10_000, Fault::NotAccepted);

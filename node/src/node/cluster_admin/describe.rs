@@ -3,8 +3,12 @@
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicFacts};
 use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
+use raftpool_api::dto::panel::Fault;
+use raftpool_api::panel::{CUT_OFF_FAULT, STALLED_FAULT};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
+
+use crate::node::report::CUT_OFF_WIRE_FAULT;
 
 /// Describes a member, using whichever of its status and report are available.
 pub(super) fn describe(
@@ -62,6 +66,14 @@ pub(super) fn describe(
         Ok(report) => add_report(&mut node, report),
         Err(reason) => node.errors.push(reason),
     }
+    // Only the leader can tell, so the node's own report lacks this fault.
+    if member.is_voter && member.is_stalled {
+        let detail = "this voter is not replicating the log, so it adds nothing to the majority";
+        node.errors.push(detail.into());
+        if let Some(vitals) = &mut node.vitals {
+            vitals.faults.push(Fault { kind: STALLED_FAULT.into(), detail: detail.into() });
+        }
+    }
     node
 }
 
@@ -83,6 +95,10 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.public = report.public.map(public_info);
     // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
+    let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);
+    for fault in faults.filter(|fault| fault.kind == CUT_OFF_WIRE_FAULT) {
+        fault.kind = CUT_OFF_FAULT.into();
+    }
     if !report.serving {
         node.errors.push(report.waiting_reason);
     }

@@ -61,13 +61,15 @@ impl ClusterAdmin {
         let reports = join_all(requests).await;
         let compared_index = newest_common_checkpoint(&survey);
         let leadership = self.raft.leadership();
+        // A leader that is cut off cannot learn that it has been replaced.
+        let is_deposed = leadership.is_leader() && status.address_problem.is_some();
         let common = ClusterStatus {
             cluster_id: hex::encode(self.raft.identity().cluster_id),
             node_id: leadership.node_id,
             is_member: status.joined,
             waiting_for: (!status.joined).then(|| wait_reason(&self.raft)),
             health: Health::Healthy,
-            leader_id: leadership.leader_id,
+            leader_id: leadership.leader_id.filter(|_| !is_deposed),
             term: leadership.term,
             next_node_id: self.raft.ids_up_to() + 1,
             round_trip_max_ms: Some(ceil_ms(self.raft.round_trip_max())),

@@ -19,6 +19,7 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
 use crate::abuse::decrement;
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
+use crate::availability::{Availability, UNAVAILABLE};
 use crate::config::StratumConfig;
 use crate::metrics::ByLabel;
 
@@ -64,6 +65,7 @@ pub(crate) struct ConnectionLimits {
     blocked_addresses: Arc<BlockedAddresses>,
     /// Whether all new connections are rejected.
     is_drained: AtomicBool,
+    availability: Availability,
     /// Evicted connections, by rank.
     shed: ByLabel,
     open: Mutex<OpenConnections>,
@@ -83,6 +85,8 @@ pub(crate) enum ConnectionRejection {
     NodeFull,
     /// The node is being drained.
     Drained,
+    /// The node cannot serve the coin, for the reason in this message.
+    Unavailable(&'static str),
     AddressFull,
     NetworkFull,
     TooFast,
@@ -98,6 +102,7 @@ impl ConnectionRejection {
         match self {
             Self::NodeFull => "too_many",
             Self::Drained => "drained",
+            Self::Unavailable(_) => UNAVAILABLE,
             Self::AddressFull => "too_many_of_address",
             Self::NetworkFull => "too_many_of_network",
             Self::TooFast => TOO_FAST,
@@ -114,6 +119,7 @@ impl ConnectionRejection {
             }
             Self::NodeFull => "this node has reached its connection limit, use another node",
             Self::Drained => DRAINED,
+            Self::Unavailable(message) => message,
             Self::AddressFull => "too many connections from this IP address",
             Self::NetworkFull => "too many connections from this network",
             Self::TooFast => {
@@ -136,6 +142,7 @@ impl ConnectionLimits {
     pub(crate) fn new(
         config: &StratumConfig,
         blocked_addresses: Arc<BlockedAddresses>,
+        availability: Availability,
         shed: ByLabel,
     ) -> Arc<Self> {
         let per_ip = config.connections_per_ip_max;
@@ -154,6 +161,7 @@ impl ConnectionLimits {
             requests_of_network: limiter(network_rate, per_network, REQUESTS_PER_CONNECTION),
             blocked_addresses,
             is_drained: AtomicBool::new(false),
+            availability,
             shed,
             open: Mutex::new(OpenConnections::default()),
         })
@@ -216,6 +224,10 @@ impl ConnectionLimits {
         let network = network_of(ip);
         if self.is_drained.load(Ordering::Relaxed) {
             return Err(ConnectionRejection::Drained);
+        }
+        // Before the rate limits, so that retries during an outage do not count against a miner.
+        if let Err(reason) = self.availability.current() {
+            return Err(ConnectionRejection::Unavailable(reason.message()));
         }
         if let Some(BlockedAddress { until, reason }) = self.blocked_addresses.blocked(ip) {
             let left = until.saturating_duration_since(Instant::now());

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::abuse::bans::BANNED;
 use crate::abuse::reputation::BanInfo;
+use crate::availability::{Availability, UNAVAILABLE};
 use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
@@ -54,6 +55,9 @@ const UNPROVEN_BURST: Duration = Duration::from_secs(5);
 /// Number of share intervals without input that an honest miner practically never reaches.
 const IDLE_INTERVALS: u32 = 20;
 
+/// How long an unavailable node waits for pending shares, while the miner's work is being wasted.
+const RELEASE_DRAIN: Duration = Duration::from_secs(2);
+
 /// Disconnect reason when the node is drained or shut down.
 pub(crate) const DRAINED_REASON: &str = "drained";
 
@@ -65,6 +69,8 @@ enum Event<I> {
     Timer,
     Drain,
     Disconnect,
+    /// The node cannot serve the coin, for the reason in this message.
+    Unavailable(&'static str),
     /// The worker was banned, by this node or another.
     Banned,
 }
@@ -129,12 +135,17 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         self.flush().await?;
         // Reused across events, because recreating either future takes locks that all connections
         // share.
-        let mut end = pin!(wait_for_close(self.client.clone(), drain.child_token()));
+        let availability = self.context.shared.availability.clone();
+        let mut end = pin!(wait_for_close(self.client.clone(), drain.child_token(), availability));
         let mut timer = pin!(tokio::time::sleep_until(self.next_timer()));
         loop {
             let event = self.next_event(end.as_mut(), timer.as_mut()).await;
             let next = match event {
-                Event::Drain => return self.stop().await,
+                Event::Drain => return self.send_away(STOPPING).await,
+                Event::Unavailable(message) => {
+                    self.timeouts.drain = self.timeouts.drain.min(RELEASE_DRAIN);
+                    return self.send_away(message).await.and(Err(UNAVAILABLE));
+                }
                 Event::Disconnect => return Err(self.disconnect().await),
                 Event::Response(response) => {
                     self.write_responses(response);
@@ -324,11 +335,11 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         Err(BANNED)
     }
 
-    /// Responds to pending shares and announces the shutdown.
-    async fn stop(&mut self) -> Result<(), &'static str> {
+    /// Responds to pending shares and asks the miner to use another node.
+    async fn send_away(&mut self, message: &str) -> Result<(), &'static str> {
         self.drain().await?;
         self.dialect.redirect(&self.context);
-        self.dialect.close_message(STOPPING);
+        self.dialect.close_message(message);
         self.flush().await
     }
 
@@ -381,12 +392,17 @@ async fn read_from<C: Coin, D: Dialect<C>>(at: Option<Instant>, dialect: &mut D)
     dialect.read().await
 }
 
-/// Waits for a shutdown or a disconnect request.
-async fn wait_for_close<I>(client: Arc<Client>, drain: CancellationToken) -> Event<I> {
+/// Waits for a shutdown, a disconnect request, or the node to become unavailable.
+async fn wait_for_close<I>(
+    client: Arc<Client>,
+    drain: CancellationToken,
+    availability: Availability,
+) -> Event<I> {
     tokio::select! {
         biased;
         () = drain.cancelled() => Event::Drain,
         _ = client.disconnect_signal().wait() => Event::Disconnect,
+        reason = availability.until_unavailable() => Event::Unavailable(reason.message()),
     }
 }
 

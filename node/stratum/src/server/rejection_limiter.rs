@@ -1,7 +1,8 @@
-//! Limits TLS handshakes for rejected connections.
+//! Limits TLS handshakes and graceful closes for rejected connections.
 //!
 //! Sending an error message over TLS requires a handshake, which is too expensive to perform for
-//! every rejected connection. Above the limits, clients get only a TLS alert.
+//! every rejected connection. Above the limits, clients get only a TLS alert, or a plain
+//! error followed by an immediate close.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;

@@ -6,7 +6,7 @@
 //! - Guarantee P2: a batch keeps its ID through all attempts (tested by
 //!   `batch_with_lost_response_is_credited_once`).
 //! - Guarantee P6: without a quorum, shares wait in a bounded queue for a bounded time, and then
-//!   get an error that names the cause (tested by `without_quorum_shares_fail_and_jobs_continue`).
+//!   get an error that names the cause (tested by `share_is_rejected_when_its_quorum_wait_ends`).
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
 use raftpool_ledger::Clock;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use tokio::sync::watch;
 
 use crate::XelisDeps;
@@ -40,6 +40,7 @@ pub(crate) async fn server() -> StratumServer {
         clock: Arc::new(StoppedClock),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
+        availability: Availability::always(),
     };
     let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
     crate::start(config, server_deps, deps()).await.unwrap()

@@ -4,6 +4,7 @@
 pub mod harness;
 
 mod attacks;
+mod availability;
 mod bans;
 mod blocks;
 mod broad_bans;

@@ -100,7 +100,7 @@ impl Dialect<Xelis> for Socket {
 
     async fn close(&mut self, reason: &'static str) {
         let code = match reason {
-            "drained" => close_code::AWAY,
+            "drained" | raftpool_stratum::UNAVAILABLE => close_code::AWAY,
             "oversized" => close_code::SIZE,
             _ => close_code::POLICY,
         };

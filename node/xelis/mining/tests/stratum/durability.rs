@@ -69,7 +69,7 @@ async fn ledger_rejection_is_not_accepted_after_lost_response() {
 }
 
 #[tokio::test]
-async fn without_quorum_shares_fail_and_jobs_continue() {
+async fn share_is_rejected_when_its_quorum_wait_ends() {
     hide_stalls();
     let pool = Pool::configured(|config| config.no_quorum_wait_ms = 300).await;
     let mut client = pool.miner(MINER, "x").await;

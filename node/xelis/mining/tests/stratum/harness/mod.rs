@@ -29,7 +29,7 @@ use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::{LedgerView, Miner, Totals, Worker};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use raftpool_xelis_mining::XelisDeps;
 use tokio::sync::watch;
 
@@ -301,6 +301,7 @@ pub struct Pool {
     pub templates: watch::Sender<Option<Arc<Template>>>,
     pub registry: prometheus::Registry,
     pub clock: Arc<TestClock>,
+    pub availability: Availability,
     /// The certificate files, if started by `with_tls`.
     files: Option<tls::CertificateFiles>,
 }
@@ -349,11 +350,13 @@ impl Pool {
         let templates = watch::Sender::new(None);
         let registry = prometheus::Registry::new();
         let clock = Arc::new(TestClock(AtomicU64::new(1_700_000_000_000)));
+        let availability = Availability::always();
         let parts = StratumDeps {
             cluster: cluster.clone(),
             clock: clock.clone(),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch },
+            availability: availability.clone(),
         };
         let xelis = XelisDeps {
             daemons: daemon.clone(),
@@ -363,7 +366,7 @@ impl Pool {
             network: Network::Devnet,
         };
         let server = raftpool_xelis_mining::start(config, parts, xelis).await.unwrap();
-        Self { server, cluster, daemon, templates, registry, clock, files: None }
+        Self { server, cluster, daemon, templates, registry, clock, availability, files: None }
     }
 
     pub fn address(&self) -> SocketAddr {

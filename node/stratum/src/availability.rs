@@ -1,0 +1,192 @@
+//! Decides whether this node can serve a coin: it can commit shares, and its jobs are current.
+//!
+//! Guarantee P6: mining software moves to its backup only when the connection ends, so a node that
+//! would waste its miners' work releases them and rejects new ones. The mining server, the
+//! readiness probe, the status and the name server all follow this one state.
+
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::{MissedTickBehavior, sleep};
+
+/// Metric label of a connection that is closed or rejected because the node is unavailable.
+pub const UNAVAILABLE: &str = "unavailable";
+
+/// Interval at which the jobs are checked and the grace periods advance.
+const TICK: Duration = Duration::from_millis(250);
+/// Pause after a commit check that passed.
+const COMMIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Time without a passed commit check after which miners are released. It outlasts an election, and
+/// equals the time for which a share waits for a quorum.
+const COMMIT_GRACE: Duration = Duration::from_secs(10);
+/// Time without current jobs after which miners are released. It lets a process that was
+/// stalled fetch a new template first.
+const JOBS_GRACE: Duration = Duration::from_secs(2);
+
+/// Why a node cannot serve a coin. `Display` gives the details for operators.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Unavailable {
+    /// The node is cut off, is catching up, or the cluster has no quorum.
+    #[error("cannot store shares: {0}")]
+    CannotCommit(String),
+    /// The coin's jobs are missing or out of date.
+    #[error("no current jobs: {0}")]
+    NoJobs(String),
+}
+
+impl Unavailable {
+    /// Returns the message for miners, which names no peer or daemon.
+    pub(crate) fn message(&self) -> &'static str {
+        match self {
+            Self::CannotCommit(_) => {
+                "this node cannot store shares at the moment, use another node"
+            }
+            Self::NoJobs(_) => "this node has no current jobs, use another node",
+        }
+    }
+}
+
+/// Whether this node can serve one coin. Clones share the state.
+#[derive(Debug, Clone)]
+pub struct Availability(watch::Sender<Result<(), Unavailable>>);
+
+impl Availability {
+    /// Creates a state that is unavailable until both checks of [`Self::monitor`] have passed.
+    pub fn new() -> Self {
+        Self(watch::Sender::new(Err(Unavailable::CannotCommit(UNCONFIRMED.to_owned()))))
+    }
+
+    /// Creates a state that is available, and stays so without a monitor.
+    pub fn always() -> Self {
+        Self(watch::Sender::new(Ok(())))
+    }
+
+    /// Returns the reason if the node cannot serve the coin now.
+    pub fn current(&self) -> Result<(), Unavailable> {
+        self.0.borrow().clone()
+    }
+
+    /// Waits until the node can serve the coin.
+    pub async fn until_available(&self) {
+        // The sender outlives this borrow.
+        let _ = self.0.subscribe().wait_for(Result::is_ok).await;
+    }
+
+    /// Waits until the node must release the coin's miners.
+    pub async fn until_unavailable(&self) -> Unavailable {
+        let mut state = self.0.subscribe();
+        loop {
+            let current = state.borrow_and_update().clone();
+            if let Err(reason) = current {
+                return reason;
+            }
+            // The sender outlives this borrow.
+            let _ = state.changed().await;
+        }
+    }
+
+    /// Keeps the state up to date. Never returns.
+    ///
+    /// `check_commit` passes once this node has applied everything that the cluster had committed
+    /// when the check began. `check_jobs` reads cached state. Both return the problem otherwise.
+    pub async fn monitor<F: Future<Output = Result<(), String>>>(
+        &self,
+        check_commit: impl Fn() -> F,
+        check_jobs: impl Fn() -> Result<(), String>,
+    ) {
+        let (mut commit, mut jobs) = (Input::new(COMMIT_GRACE), Input::new(JOBS_GRACE));
+        let mut ticks = tokio::time::interval(TICK);
+        // A stall of this process counts as one tick, because it says nothing about the cluster.
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut checking = Box::pin(confirm(&check_commit, Duration::ZERO, true));
+        loop {
+            tokio::select! {
+                biased;
+                result = &mut checking => {
+                    let pause = if result.is_ok() { COMMIT_CHECK_INTERVAL } else { TICK };
+                    commit.record(result);
+                    checking.set(confirm(&check_commit, pause, commit.problem().is_some()));
+                }
+                _ = ticks.tick() => {
+                    commit.tick();
+                    jobs.tick();
+                }
+            }
+            jobs.record(check_jobs());
+            let cannot_commit = commit.problem().map(Unavailable::CannotCommit);
+            let reason = cannot_commit.or_else(|| jobs.problem().map(Unavailable::NoJobs));
+            self.set(reason.map_or(Ok(()), Err));
+        }
+    }
+
+    /// Notifies only of a change, because every connection waits on the state.
+    fn set(&self, new: Result<(), Unavailable>) {
+        let old = self.current();
+        match (&old, &new) {
+            (Ok(()), Err(reason)) => tracing::warn!(%reason, "releasing miners"),
+            (Err(_), Ok(())) => tracing::info!("admitting miners"),
+            _ => {}
+        }
+        if old != new {
+            self.0.send_modify(|state| *state = new);
+        }
+    }
+}
+
+impl Default for Availability {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+/// The problem of a check that has not failed, but has not finished either.
+const UNCONFIRMED: &str = "waiting for confirmation from the leader";
+
+/// The recent results of one check.
+struct Input {
+    grace: Duration,
+    since_passed: Duration,
+    /// The latest failure since the check last passed.
+    failure: Option<String>,
+}
+
+impl Input {
+    /// Starts with the grace period used up.
+    fn new(grace: Duration) -> Self {
+        Self { grace, since_passed: grace, failure: None }
+    }
+
+    fn tick(&mut self) {
+        self.since_passed += TICK;
+    }
+
+    fn record(&mut self, result: Result<(), String>) {
+        if result.is_ok() {
+            self.since_passed = Duration::ZERO;
+        }
+        self.failure = result.err();
+    }
+
+    /// Returns the problem once the grace period is over.
+    fn problem(&self) -> Option<String> {
+        let problem = self.failure.as_deref().unwrap_or(UNCONFIRMED);
+        (self.since_passed >= self.grace).then(|| problem.to_owned())
+    }
+}
+
+/// Runs the commit check after `pause`. A recovering node must pass twice, because the first check
+/// covers only what was committed before its wait began.
+async fn confirm<F: Future<Output = Result<(), String>>>(
+    check_commit: &impl Fn() -> F,
+    pause: Duration,
+    is_recovering: bool,
+) -> Result<(), String> {
+    sleep(pause).await;
+    if is_recovering {
+        check_commit().await?;
+    }
+    check_commit().await
+}
