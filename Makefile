@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -114,6 +114,7 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench apply
 	$(cargo) bench --locked --workspace --bench ledger_size
 	$(cargo) bench --locked --workspace --bench commit
+	$(cargo) bench --locked --workspace --bench distance
 	$(cargo) bench --locked --workspace --bench connections
 	$(cargo) bench --locked --workspace --bench api
 	$(cargo) bench --locked --workspace --bench users
@@ -129,13 +130,8 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
-# DIALECT=1.23, after-1.23 or other-words selects the simulated daemon's and wallet's messages; the
-# default is all of them in turn.
-chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- chaos::mixed::random_faults --skip five_nodes --nocapture --test-threads=1
-
-matrix: setup dashboard ## test every leader crash point with every payout fault on three nodes: make matrix ONLY=inside-send DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) $(cargo) test --locked --workspace --test system -- payout_matrix::whenever --nocapture
+sim: test-programs ## simulate clusters under random faults: make sim SEEDS=100, or make sim ARGS="--seed=7 --log=info"
+	@$(CARGO_TARGET_DIR)/debug/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
 	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)

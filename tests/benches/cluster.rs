@@ -4,9 +4,6 @@
 //! Prints accepted shares per second and response latency for one node and for three, in
 //! alternating rounds so that background load affects both. Then prints replication lag and memory
 //! under load for `RAFTPOOL_BENCH_LOAD_SECONDS` (default 60). Both use production timing.
-//!
-//! Finally prints how long a due payout takes under each partial fault of the leader (guarantee
-//! P10), with the timing of the chaos tests.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -14,9 +11,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_devnet::Endpoint::{Daemon, Wallet};
-use raftpool_tests::chaos::NodeRole::{Follower, Leader};
-use raftpool_tests::chaos::{self, PartialFault, RunOptions, Schedule};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
 use raftpool_tests::miner::ScriptedMiner;
@@ -45,29 +39,7 @@ async fn run() -> Result<()> {
     for member in three.members() {
         member.process.kill().await;
     }
-    liveness().await
-}
-
-async fn liveness() -> Result<()> {
-    let schedule = Schedule {
-        partial: vec![
-            PartialFault::Clock { who: Leader, offset_ms: 365 * 86_400_000, restarts: false },
-            PartialFault::Dead(Leader, Wallet),
-            PartialFault::Hanging(Leader, Wallet),
-            PartialFault::Dead(Leader, Daemon),
-            PartialFault::Hanging(Leader, Daemon),
-            PartialFault::SlowDisk(Leader, 200),
-            PartialFault::FullDisk,
-            PartialFault::OneWay(Leader, Follower(0)),
-        ],
-        ..Schedule::default()
-    };
-    let report = chaos::run(RunOptions::with_payouts(1), &schedule, true).await?;
-    println!("longest time from a payout being due to its confirmation");
-    for (fault, longest) in &report.confirmations {
-        println!("  {fault:?}: {longest:.1?}");
-    }
-    report.ensure_clean()
+    Ok(())
 }
 
 fn options(nodes: u64) -> ClusterOptions {

@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use futures_util::future::try_join_all;
 use tempfile::TempDir;
 
@@ -33,10 +33,6 @@ pub use member::{Member, copy_all, free_address};
 /// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);
 
-/// For tests that replace many leaders and tolerate unplanned elections: an unresponsive leader is
-/// replaced after 0.9 to 1.4 s.
-pub const SHORT_ELECTION_TIMEOUT_MS: u64 = 400;
-
 /// Configuration of a test cluster.
 #[derive(Debug, Clone)]
 pub struct ClusterOptions {
@@ -51,8 +47,6 @@ pub struct ClusterOptions {
     pub snapshot_entries: u64,
     /// Log entries retained before a snapshot.
     pub log_entries_kept: u64,
-    /// Value of `RAFTPOOL_TEST_SABOTAGE`.
-    pub sabotage: Option<&'static str>,
     /// Enables [`ClusterPool::request_crash`], which aborts a node at a payout step.
     pub has_crash_file: bool,
     /// Enables [`ClusterPool::set_clock`].
@@ -84,7 +78,6 @@ impl Default for ClusterOptions {
             // a few seconds needs one.
             snapshot_entries: 200,
             log_entries_kept: 100,
-            sabotage: None,
             has_crash_file: false,
             has_clock_file: false,
             renews_certificates: true,
@@ -238,24 +231,6 @@ impl ClusterPool {
             newest = newest.max((term, leader));
         }
         newest.1
-    }
-
-    /// Checks that the proxies could attribute every connection to a node.
-    pub fn check_links(&self) -> Result<()> {
-        for member in self.members() {
-            let unknown_connections = member.unknown_connections();
-            ensure!(
-                unknown_connections == 0,
-                "{unknown_connections} connections to node {} came from no node's address",
-                member.id
-            );
-        }
-        Ok(())
-    }
-
-    /// Returns the number of log entries after which an offline node needs a snapshot.
-    pub fn entries_until_purged(&self) -> u64 {
-        2 * (self.options.snapshot_entries + self.options.log_entries_kept)
     }
 
     /// Returns the directory that contains all files.

@@ -1,22 +1,6 @@
 //! Environment variables that configure tests and benchmarks.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_devnet::Dialect;
-
-/// Selects the dialect of the simulated network.
-pub const DIALECT_VARIABLE: &str = "RAFTPOOL_TEST_DIALECT";
-
-/// Returns the dialect that every simulated network must use, if one is set.
-///
-/// # Panics
-///
-/// Panics if the dialect is unknown.
-pub fn dialect() -> Option<Dialect> {
-    let name = std::env::var(DIALECT_VARIABLE).ok()?;
-    let read =
-        |name: &str| name.parse().unwrap_or_else(|error| panic!("{DIALECT_VARIABLE}: {error}"));
-    Some(name).filter(|name| !name.is_empty()).map(|name| read(&name))
-}
 
 /// Parses a numeric environment variable, or returns `default` if it is unset.
 pub fn number(variable: &str, default: u64) -> Result<u64> {

@@ -2,7 +2,7 @@
 //! of the workspace.
 //!
 //! This library contains their shared support: pools and clusters as real processes, proxies
-//! between nodes, CLI commands, a scripted miner, a load generator, audited chaos runs, polling and
+//! between nodes, CLI commands, a scripted miner, a load generator, polling and
 //! seeds. Start with [`processes::Pool`] for a single node and [`cluster::ClusterPool`] for a
 //! cluster.
 
@@ -56,7 +56,7 @@ pub mod disk;
 
 pub mod upgrade;
 
-pub mod chaos;
+pub mod load;
 
 pub mod random;
 

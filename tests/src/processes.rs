@@ -13,7 +13,7 @@ use tempfile::TempDir;
 
 use crate::devnet::SimulatedNetwork;
 use crate::node::NodeProcess;
-use crate::{configuration, environment, wait};
+use crate::{configuration, wait};
 
 /// Maximum time for a process to start or a condition to become true, allowing for a busy machine.
 pub const DEADLINE: Duration = Duration::from_secs(60);
@@ -75,7 +75,7 @@ impl Default for PoolOptions {
     fn default() -> Self {
         Self {
             network_difficulty: 10_000_000_000,
-            dialect: environment::dialect().unwrap_or_default(),
+            dialect: Dialect::default(),
             algorithm: Algorithm::V3,
             network_arguments: Vec::new(),
             network_host: Ipv4Addr::LOCALHOST.into(),

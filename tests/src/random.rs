@@ -20,17 +20,3 @@ pub fn rounds(default: u32) -> u32 {
         Err(_) => default,
     }
 }
-
-/// Returns the seeds for a multi-seed test: only `RAFTPOOL_TEST_SEED` if set, else
-/// `RAFTPOOL_TEST_SEEDS` random seeds if set, else `default`.
-pub fn seeds(default: &[u64]) -> Vec<u64> {
-    let number = |name: &str| {
-        let text = std::env::var(name).ok()?;
-        Some(text.parse::<u64>().unwrap_or_else(|_| panic!("{name} is a number")))
-    };
-    match (number("RAFTPOOL_TEST_SEED"), number("RAFTPOOL_TEST_SEEDS")) {
-        (Some(seed), _) => vec![seed],
-        (None, Some(count)) => (0..count).map(|_| rand::random()).collect(),
-        (None, None) => default.to_vec(),
-    }
-}

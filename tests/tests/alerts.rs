@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::chaos::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};

@@ -9,6 +9,8 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::random;
@@ -96,4 +98,21 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     pool.verify_ledger()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn acknowledged_shares_survive_killing_the_leader_and_then_every_node() -> Result<()> {
+    let pool =
+        ClusterPool::start(ClusterOptions { is_plain: true, ..ClusterOptions::default() }).await?;
+    let selection = NodeSelection::Roaming;
+    let options =
+        LoadOptions { miners: 6, depth: 4, shares_per_second: 20, password: "d=1", selection };
+    let load = Load::start(&pool, &options, 7);
+    for victims in [vec![pool.member(pool.leader().await?)?], pool.members()] {
+        ensure!(load.wait_for_shares(100, HEALING_DEADLINE).await, "no share is accepted");
+        futures_util::future::join_all(victims.iter().map(|it| it.process.kill())).await;
+        futures_util::future::try_join_all(victims.iter().map(|it| it.process.start(&[]))).await?;
+    }
+    ensure!(load.wait_for_shares(100, HEALING_DEADLINE).await, "no share is accepted any more");
+    load.stop_and_compare(&pool.members()).await.map(drop)
 }

@@ -1,13 +1,13 @@
-//! Draining nodes under load: miners and leadership move to other nodes, and no accepted share is
-//! lost.
+//! The commands, signals and upgrade script that drain nodes under load. The simulation covers how
+//! miners and leadership move.
 
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::chaos::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::upgrade::{run_script, script, write_program};
@@ -121,14 +121,6 @@ impl DrainFixture {
         Ok(output)
     }
 
-    async fn wait_for_handover(&self, id: u64) -> Result<()> {
-        wait::until("another node leads", DEADLINE, || async {
-            let leader = self.pool.leader_now().await;
-            Ok(leader.filter(|leader| *leader != id).map(drop))
-        })
-        .await
-    }
-
     /// Returns the drain phase of node `id`, as reported by the public API of node `via`.
     async fn drain_phase(&self, id: u64, via: u64) -> Result<Value> {
         let nodes = self.member(via)?.process.api("/api/v1/nodes").await?;
@@ -147,7 +139,7 @@ impl DrainFixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn drained_leader_hands_over_and_returns_without_losing_shares() -> Result<()> {
+async fn drain_commands_are_reflected_in_readiness_status_and_metrics() -> Result<()> {
     let fixture = DrainFixture::start().await?;
     let drained = fixture.pool.leader().await?;
     let other = drained % 3 + 1;
@@ -161,7 +153,6 @@ async fn drained_leader_hands_over_and_returns_without_losing_shares() -> Result
     let rejection = fixture.member(other)?;
     let rejection = rejection.process.cli_error(&["node", "drain"], &[])?;
     ensure_contains(&rejection, &format!("node {drained} is being drained"))?;
-    fixture.wait_for_handover(drained).await?;
     ensure!(fixture.connections(drained).await? > 0, "all left at once");
 
     // The period of a running drain cannot be shortened.
@@ -169,8 +160,7 @@ async fn drained_leader_hands_over_and_returns_without_losing_shares() -> Result
     let output = process.run_cli(&["node", "drain"], &["--over", "1s"])?;
     ensure_contains(&output, "is drained")?;
     ensure!(fixture.connections(drained).await? == 0);
-    fixture.wait_for_handover(drained).await?;
-    ensure!(process.probe("/readyz?for=leader").await? == 503);
+    fixture.wait_for_status(drained, "/readyz?for=leader", 503).await?;
     ensure!(process.probe("/readyz?for=api").await? == 200);
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
     fixture.wait_for_miners(other).await?;
@@ -184,10 +174,6 @@ async fn drained_leader_hands_over_and_returns_without_losing_shares() -> Result
     let new_miner = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");
     let error = new_miner.await.err().context("a drained node takes miners")?;
     ensure!(!error.is::<Elapsed>(), "a drained node lets miners wait");
-
-    // A drained node that is forced to become the leader hands over again.
-    fixture.pool.retry_command(&["transfer"], &[&drained.to_string()]).await?;
-    fixture.wait_for_handover(drained).await?;
 
     process.run_cli(&["node", "undrain"], &[])?;
     fixture.wait_for_readiness(drained, 200).await?;

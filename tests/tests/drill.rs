@@ -13,11 +13,11 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use hickory_proto::rr::RecordType;
-use raftpool_tests::chaos::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::configuration::{DNS_PORT, STRATUM_PORT};
 use raftpool_tests::dns_client::{query, texts};
 use raftpool_tests::hosts::{Hosts, in_namespace};
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::random::seeded;
 use raftpool_tests::wait;

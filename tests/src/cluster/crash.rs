@@ -1,4 +1,4 @@
-//! Makes the first node that reaches a given payout step abort or pause.
+//! Makes the first node that reaches a given payout step abort.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -14,9 +14,8 @@ pub(super) fn crash_file(root: &Path) -> PathBuf {
 }
 
 impl ClusterPool {
-    /// Makes the first node that reaches the named step abort there, or pause if the name is
-    /// prefixed with `pause:`. Each further line is a subsequent request. Requires
-    /// [`super::ClusterOptions::has_crash_file`].
+    /// Makes the first node that reaches the named step abort there. Each further line is a
+    /// subsequent request. Requires [`super::ClusterOptions::has_crash_file`].
     pub fn request_crash(&self, request: &str) -> Result<()> {
         if let Some(before) = self.crashed_process()? {
             let taken = crash_file(self.root()).with_extension(before.to_string());

@@ -15,13 +15,10 @@ use crate::node::NodeProcess;
 use crate::proxy::{Links, NodeProxy, source_address};
 use crate::switches::CLOCK_FILE_VARIABLE;
 
-/// Environment variable with the path of the file that injects disk faults.
+/// Environment variable with the path of the file that corrupts the ledger.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
-/// Environment variable with the path of the shared file that names a payout step at which to abort
-/// or pause.
+/// Environment variable with the path of the shared file that names a payout step at which to abort.
 const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
-/// Environment variable that selects a deliberate misbehaviour.
-const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
 /// Peer port of a node on its own host.
 const PEER_PORT: u16 = 5_078;
@@ -34,7 +31,7 @@ pub struct Member {
     pub process: NodeProcess,
     address: SocketAddr,
     /// The proxy in front of the node; `None` in a cluster without proxies.
-    proxy: Option<NodeProxy>,
+    pub proxy: Option<NodeProxy>,
     /// The node's data disk, if it is size-limited.
     pub disk: Option<LimitedDisk>,
     directory: PathBuf,
@@ -67,9 +64,6 @@ impl Member {
             let [shared, own] = [root, &directory].map(super::clock::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
-        }
-        if let Some(sabotage) = options.sabotage {
-            environment.push((SABOTAGE_VARIABLE.to_owned(), sabotage.to_owned()));
         }
         let mut process = NodeProcess::new(&format!("node-{id}"), &directory, environment)?;
         let host = options.hosts.as_ref().map(|hosts| hosts.host(id));
@@ -177,10 +171,6 @@ impl Member {
             }
             _ => Ok(()),
         }
-    }
-
-    pub(super) fn unknown_connections(&self) -> u64 {
-        self.proxy.as_ref().map_or(0, NodeProxy::unknown_connections)
     }
 
     /// Copies the data off the size-limited disk, which is unmounted when the test ends.

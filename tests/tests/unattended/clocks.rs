@@ -1,8 +1,9 @@
-//! Clock faults on a single node, which has no peers to compare its clock with. `chaos::liveness`
-//! covers clusters.
+//! Clock faults and the confirmation of a node's time. The simulation covers mining and payouts
+//! under a wrong clock.
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
@@ -122,4 +123,20 @@ async fn runbook_repairs_a_ledger_that_is_a_year_ahead() -> Result<()> {
     ensure!(earn(&pool).await? <= now_ms());
     ensure!(audit_payouts(&pool).await? == 2);
     ensure_contains(&node.run_cli(&["ledger", "verify"], &[])?, "every invariant")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn member_that_restarts_a_year_ahead_serves_with_the_time_of_its_peers() -> Result<()> {
+    let options =
+        ClusterOptions { has_clock_file: true, is_plain: true, ..ClusterOptions::default() };
+    let pool = ClusterPool::start(options).await?;
+    let member = pool.member(pool.leader().await?)?;
+    member.process.kill().await;
+    member.skew_clock((365 * super::DAY_MS).cast_signed())?;
+    member.process.start(&[]).await?;
+    super::wait_until_serving(&member.process).await?;
+    let node_ms = member.process.api("/api/v1/pool").await?["node"]["now_ms"].as_u64();
+    let error_ms = node_ms.context("now_ms")?.abs_diff(raftpool::system::now_ms());
+    ensure!(error_ms < super::DAY_MS, "the node's time is off by {error_ms} ms");
+    Ok(())
 }

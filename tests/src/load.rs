@@ -1,6 +1,9 @@
 //! Scripted miners that are spread over the nodes and reconnect after every disconnect, like real
 //! mining sites.
 
+mod locations;
+mod tally;
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,14 +16,15 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::locations::MinerLocations;
-use super::tally::{Tallies, Tally};
 use crate::cluster::{ClusterPool, Member};
 use crate::dns_client;
 use crate::miner::ScriptedMiner;
 use crate::processes::{DEADLINE, MINERS};
 use crate::scenario::credited_by_worker;
 use crate::wait;
+
+pub use locations::MinerLocations;
+pub use tally::{Tallies, Tally};
 
 /// Maximum time to connect and receive the first job.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
@@ -79,16 +83,7 @@ pub struct Load {
 impl Load {
     /// Starts miners on all nodes of a pool.
     pub fn start(pool: &Arc<ClusterPool>, options: &LoadOptions, seed: u64) -> Self {
-        Self::start_with(pool, options, seed, Tallies::default())
-    }
-
-    /// Like [`Self::start`], but adds to the tallies of earlier shares.
-    pub(super) fn start_with(
-        pool: &Arc<ClusterPool>,
-        options: &LoadOptions,
-        seed: u64,
-        tallies: Tallies,
-    ) -> Self {
+        let tallies = Tallies::default();
         let (stop, stopped) = watch::channel(false);
         let locations = MinerLocations::default();
         let mut miners = JoinSet::new();
