@@ -59,7 +59,7 @@ export const rules = {
       "The pool accepts a share only after writing it to disk, so an accepted share is credited even if the pool restarts.",
   },
   noMajority:
-    "Miners keep receiving jobs, but shares are rejected with an explanation until a majority of the nodes is back online. The pool never accepts a share that it has not stored.",
+    "Miners are disconnected within 15 seconds, so that they switch to their backup pool until a majority of the nodes is back online. The pool never accepts a share that it has not stored.",
   stale:
     "Stale shares are for expired jobs and are usually caused by a slow connection. Duplicate shares were already submitted. Low-difficulty shares point to a misconfigured or overclocked device. The worker’s page shows a count for each reason.",
   difficulty:

@@ -13,7 +13,7 @@ export const status = {
     healthy: "All nodes are online, serving miners and up to date.",
     degraded: "Mining continues and shares are credited. Part of the pool is not working normally.",
     no_quorum:
-      "A majority of the nodes is not available. Miners keep their jobs, but shares are rejected with an explanation until a majority is back online. No accepted shares are lost.",
+      "A majority of the nodes is not available. Miners are disconnected, so that they switch to their backup pool until a majority is back online. No accepted shares are lost.",
   },
   delayed: {
     title: "Payouts are delayed",
