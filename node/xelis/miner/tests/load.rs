@@ -20,6 +20,15 @@ const STALL: Duration = Duration::from_secs(1);
 /// It delays the response to the first share by `first_delay`. It accepts every share except number
 /// `closes_at`, for which it closes the connection instead.
 async fn pool(first_delay: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
+    pool_responding("true", first_delay, closes_at).await
+}
+
+/// Like [`pool`], but responds to shares with `result`.
+async fn pool_responding(
+    result: &'static str,
+    first_delay: Duration,
+    closes_at: Option<u64>,
+) -> (SocketAddr, watch::Receiver<u64>) {
     let (received, count) = watch::channel(0);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -53,7 +62,7 @@ async fn pool(first_delay: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
                         if Some(shares) == closes_at {
                             break;
                         }
-                        format!("{{\"id\":{},\"result\":true}}\n", request["id"])
+                        format!("{{\"id\":{},\"result\":{result}}}\n", request["id"])
                     }
                 };
                 stream.write_all(response.as_bytes()).await.unwrap();
@@ -128,4 +137,17 @@ async fn unreachable_pool_is_reported_without_hanging() {
     let (reason, count) = report.connect_failures.first_key_value().unwrap();
     assert!(reason.contains("connect: connection refused"), "{reason}");
     assert!(*count >= 5 && !report.warnings.is_empty(), "{report}");
+}
+
+#[tokio::test]
+async fn only_a_true_result_counts_as_accepted() {
+    for result in ["false", "null"] {
+        let report = load(pool_responding(result, Duration::ZERO, None).await, 10, |config| {
+            config.rate = Rate::Saturate;
+            config.in_flight_max = 1;
+        })
+        .await;
+        assert_eq!(report.accepted(), 0, "{report}");
+        assert!(report.to_string().contains("no reason given"), "{report}");
+    }
 }

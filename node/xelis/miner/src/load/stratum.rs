@@ -8,6 +8,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
+use serde_json::Value;
 use tokio::io::{AsyncWriteExt as _, ReadBuf};
 use tokio::time::Instant;
 
@@ -114,7 +115,15 @@ fn handle_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), D
     }
     let text = String::from_utf8_lossy(line);
     match protocol::parse(&text).map_err(|problem| DisconnectReason::new(&problem))? {
-        Message::Response(id, Ok(_)) => handle_accepted(id, session, now),
+        Message::Response(id, Ok(Value::Bool(true))) => handle_accepted(id, session, now),
+        Message::Response(SUBSCRIBE_ID, Ok(result)) if result != false => {}
+        Message::Response(SUBSCRIBE_ID | AUTHORIZE_ID, Ok(_)) => {
+            return Err(DisconnectReason::new("the pool rejected the login"));
+        }
+        Message::Response(id, Ok(_)) => {
+            let result = ShareResult::Rejected { code: None, message: "no reason given".into() };
+            session.record_response(Some(id), result, now);
+        }
         Message::Response(SUBSCRIBE_ID | AUTHORIZE_ID, Err(message)) => {
             return Err(DisconnectReason::new(&message));
         }
@@ -161,7 +170,7 @@ fn read_job(line: &[u8]) -> Option<Box<str>> {
 }
 
 fn error_code(line: &str) -> Option<i64> {
-    let message: serde_json::Value = serde_json::from_str(line).ok()?;
+    let message: Value = serde_json::from_str(line).ok()?;
     let error = &message["error"];
     error["code"].as_i64().or_else(|| error[0].as_i64())
 }
