@@ -1,6 +1,7 @@
 //! Opens the two RocksDB databases with their respective settings.
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use rocksdb::{
@@ -16,6 +17,8 @@ use crate::options::StoreOptions;
 const MIB: usize = 1 << 20;
 /// Maximum number of open table files per database.
 const OPEN_FILES_MAX: i32 = 512;
+/// The lowest limit that RocksDB accepts.
+const PEEK_FILES_MAX: i32 = 20;
 
 /// Keeps the data directory locked. Every open database in the directory holds one.
 #[derive(Clone)]
@@ -34,6 +37,8 @@ pub(crate) struct Database {
     db: Arc<DB>,
     /// Whether syncing is disabled. See [`Fault::loses_unsynced`](crate::Fault::loses_unsynced).
     loses_unsynced: bool,
+    /// Number of requests for a background compaction that none has served yet.
+    compaction_requests: AtomicUsize,
     retired: RemoveOnDrop,
     _claim: DirectoryClaim,
 }
@@ -99,7 +104,8 @@ impl Database {
             // RocksDB flushes on close, so never close it.
             std::mem::forget(db.clone());
         }
-        Ok(Self { db, loses_unsynced, retired: RemoveOnDrop::default(), _claim: claim })
+        let (compaction_requests, retired) = Default::default();
+        Ok(Self { db, loses_unsynced, compaction_requests, retired, _claim: claim })
     }
 
     pub(crate) fn db(&self) -> &DB {
@@ -140,6 +146,39 @@ impl Database {
         sizes.filter_map(|size| size.ok().flatten()).sum()
     }
 
+    /// Rewrites the ledger's tables without their deleted records. Blocks.
+    pub(crate) fn compact_ledger(&self) {
+        self.db.compact_range_cf(self.family(family::LEDGER), None::<&[u8]>, None::<&[u8]>);
+    }
+
+    /// Runs [`Self::compact_ledger`] on its own thread. A request during a compaction repeats it.
+    pub(crate) fn start_compaction(self: &Arc<Self>) {
+        if self.compaction_requests.fetch_add(1, Ordering::SeqCst) > 0 {
+            return;
+        }
+        let database = Arc::clone(self);
+        let spawned = std::thread::Builder::new().name("compaction".into()).spawn(move || {
+            let requests = &database.compaction_requests;
+            let mut pending = requests.load(Ordering::SeqCst);
+            while pending > 0 {
+                database.compact_ledger();
+                pending = requests.fetch_sub(pending, Ordering::SeqCst) - pending;
+            }
+        });
+        if let Err(error) = spawned {
+            self.compaction_requests.store(0, Ordering::SeqCst);
+            tracing::warn!(%error, "cannot start a compaction of the state");
+        }
+    }
+
+    /// Aborts a background compaction, which would keep the database open for minutes. The database
+    /// must not be written afterwards.
+    pub(crate) fn abort_compaction(&self) {
+        if self.compaction_requests.load(Ordering::SeqCst) > 0 {
+            self.db.cancel_all_background_work(false);
+        }
+    }
+
     /// Schedules the directory for removal when the last user of this database drops it.
     pub(crate) fn retire(&self, directory: PathBuf) {
         // A second call would pass the same directory.
@@ -165,6 +204,16 @@ pub(crate) mod family {
 /// Opens a checkpoint of `state/` read-only, without modifying its files.
 pub(crate) fn open_checkpoint(path: &Path) -> Result<DB, StoreError> {
     open_read_only(path, &quiet_options())
+}
+
+/// Like [`open_checkpoint`], for reading a few keys. It opens tables on demand, because loading the
+/// index of each would cost in proportion to the whole ledger.
+pub(crate) fn peek_checkpoint(path: &Path) -> Result<DB, StoreError> {
+    let mut options = quiet_options();
+    options.set_max_open_files(PEEK_FILES_MAX);
+    options.set_max_file_opening_threads(1);
+    options.set_skip_stats_update_on_db_open(true);
+    open_read_only(path, &options)
 }
 
 /// Opens a stopped node's `state/` read-only, without modifying its files. The contents are the

@@ -24,7 +24,7 @@ pub use self::files::SnapshotFiles;
 pub(crate) use self::manifest::FILE_NAME as MANIFEST_NAME;
 use self::manifest::Manifest;
 pub use self::receive::SnapshotReceiver;
-use crate::database::{Database, family, open_checkpoint};
+use crate::database::{Database, family, peek_checkpoint};
 use crate::error::StoreError;
 use crate::files as disk;
 use crate::header::Identity;
@@ -91,7 +91,7 @@ impl Snapshots {
             .map_err(failed())?;
         // Read from the checkpoint, because the live state may have advanced.
         let meta = meta_of(&path)?;
-        let manifest = Manifest::of(&path, self.identity, &meta)?;
+        let manifest = Manifest::of(&path, self.identity, &meta, self.newest().as_deref())?;
         manifest.write(&path)?;
         self.publish(&path, meta.last_log_id)
     }
@@ -224,7 +224,7 @@ fn name_of(position: Option<LogId>) -> String {
 
 /// Reads the snapshot metadata from the checkpoint at `path`.
 fn meta_of(path: &Path) -> Result<SnapshotMeta, StoreError> {
-    let checkpoint = open_checkpoint(path)?;
+    let checkpoint = peek_checkpoint(path)?;
     let meta = checkpoint
         .cf_handle(family::META)
         .ok_or_else(|| StoreError::damaged("checkpoint", "missing meta column family"))?;

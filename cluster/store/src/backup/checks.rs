@@ -4,15 +4,19 @@
 //! a disk can corrupt a file without changing its metadata.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::contents::BackupFile;
+use super::damaged;
 use crate::error::StoreError;
 use crate::files;
 
 /// How long a file in the backup directory counts as verified.
 const LOCAL_LIFETIME_MS: u64 = 86_400_000;
+const COPY_BUFFER_BYTES: usize = 1 << 20;
 
 /// Recent successful checks. The default value is empty and is never saved.
 #[derive(Debug, Default)]
@@ -87,6 +91,35 @@ impl Checks {
         file.verify(path)?;
         self.record(subject);
         Ok(true)
+    }
+
+    /// Durably copies `file`, and checks its hash in the same pass. Reading the copy back would only
+    /// reach the page cache, so that is left to the check that follows when this one expires.
+    pub(super) fn copy(
+        &mut self,
+        from: &Path,
+        to: &Path,
+        file: &BackupFile,
+    ) -> Result<(), StoreError> {
+        let mut source = File::open(from).map_err(StoreError::file("open", from))?;
+        let mut target = files::create(to)?;
+        let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; COPY_BUFFER_BYTES]);
+        loop {
+            let count = source.read(&mut buffer).map_err(StoreError::file("read", from))?;
+            if count == 0 {
+                break;
+            }
+            hasher.update(&buffer[..count]);
+            target.write_all(&buffer[..count]).map_err(StoreError::file("copy to", to))?;
+        }
+        if hasher.finalize().to_hex().as_str() != file.blake3 {
+            return Err(damaged(from, format!("`{}` does not match the manifest", file.name)));
+        }
+        target.sync_all().map_err(StoreError::file("sync", to))?;
+        // A network file system may set the modification time when the file is closed.
+        drop(target);
+        self.record(subject_of(to, file)?);
+        Ok(())
     }
 }
 

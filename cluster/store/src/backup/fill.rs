@@ -70,8 +70,7 @@ impl<'a> Filler<'a> {
             // database.
             if !(file.name.ends_with(".sst") && self.link(&file)) {
                 let copy = self.target.join(&file.name);
-                files::copy(&snapshot.path().join(&file.name), &copy)?;
-                self.checks.verify(&copy, &file)?;
+                self.checks.copy(&snapshot.path().join(&file.name), &copy, &file)?;
                 if let Some(previous) = self.reusable.get(&file.blake3).cloned() {
                     self.repair_earlier(&previous, &file);
                 }

@@ -1,11 +1,13 @@
 //! The snapshot manifest, stored as JSON next to the snapshot's files.
 
 use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use hex::FromHex;
 use serde::{Deserialize, Serialize};
 
+use super::SnapshotFiles;
 use crate::error::StoreError;
 use crate::files;
 use crate::header::{self, FORMAT_VERSION, Identity};
@@ -40,17 +42,23 @@ struct FileEntry {
 }
 
 impl Manifest {
-    /// Creates the manifest of the checkpoint in `directory`, and syncs its files.
+    /// Creates the manifest of the checkpoint in `directory`, and syncs its files. Tables that it
+    /// shares with the `previous` snapshot are not read again.
     pub(super) fn of(
         directory: &Path,
         identity: Identity,
         meta: &SnapshotMeta,
+        previous: Option<&SnapshotFiles>,
     ) -> Result<Self, StoreError> {
         let mut entries = Vec::new();
         for name in files::names(directory)? {
             let path = directory.join(&name);
             if !is_database_file(&name) {
                 fs::remove_file(&path).map_err(StoreError::file("remove", &path))?;
+                continue;
+            }
+            if let Some(entry) = previous.and_then(|it| shared_table(it, &name, &path)) {
+                entries.push(entry.clone());
                 continue;
             }
             let (size, blake3) = digest(&path)?;
@@ -141,6 +149,15 @@ impl Manifest {
     pub(super) fn size_bytes(&self) -> u64 {
         self.files.iter().map(|file| file.size).sum()
     }
+}
+
+/// Returns the entry of `snapshot` for the table at `path`, if both are links to one file. The name
+/// is not enough, because installing another node's snapshot reuses names.
+fn shared_table<'a>(snapshot: &'a SnapshotFiles, name: &str, path: &Path) -> Option<&'a FileEntry> {
+    let entry = snapshot.manifest().files.iter().find(|entry| entry.name == name)?;
+    let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino(), it.len()));
+    let (own, shared) = (identity(path)?, identity(&snapshot.path().join(name))?);
+    (name.ends_with(".sst") && own == shared && own.2 == entry.size).then_some(entry)
 }
 
 /// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names

@@ -183,7 +183,7 @@ impl Filler<'_> {
         } else if let Some(source) = source
             && let Some(file) = read_source(name, source, planned)
         {
-            files::copy(source, &path)?;
+            self.checks.copy(source, &path, &file)?;
             file
         } else {
             return Ok(None);
