@@ -21,6 +21,10 @@ pub trait Coin: Mining + Sized {
     /// The message for a miner that does not log in within the hello timeout.
     const LOGIN_TIMED_OUT: &'static str;
 
+    /// Whether miners expect the conventions of CryptoNote pools: the password can name the worker,
+    /// and a hexadecimal suffix is a payment ID.
+    const HAS_CRYPTONOTE_LOGINS: bool = false;
+
     /// Subscribes to the newest job, which is `None` before the first job and while jobs are
     /// withdrawn. The sender must live as long as the coin.
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Self::Job>>>;

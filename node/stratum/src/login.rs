@@ -4,6 +4,7 @@
 //! the password. The functions exported here are for protocols that carry a login in another form.
 
 pub(crate) mod authorize;
+pub(crate) mod cryptonote;
 pub(crate) mod difficulty_text;
 pub(crate) mod guard;
 pub(crate) mod referral;

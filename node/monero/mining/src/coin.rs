@@ -185,6 +185,7 @@ impl Mining for Monero {
 
 impl Coin for Monero {
     const LOGIN_TIMED_OUT: &'static str = "timed out waiting for the login";
+    const HAS_CRYPTONOTE_LOGINS: bool = true;
 
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Job>>> {
         self.board().subscribe()

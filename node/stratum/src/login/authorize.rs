@@ -22,6 +22,7 @@ use crate::abuse::shedding::LoadShedder;
 use crate::client::{Account, Client, ConnectionInfo};
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
+use crate::login::cryptonote;
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
@@ -66,6 +67,7 @@ impl Grant {
 pub(crate) struct Authorizer {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) payees: Arc<dyn Payees>,
+    pub(crate) has_cryptonote_logins: bool,
     pub(crate) target: VardiffTarget,
     pub(crate) starting_difficulty: u64,
     pub(crate) guard: Arc<LoginGuard>,
@@ -229,7 +231,8 @@ impl Authorizer {
         info: &ConnectionInfo,
     ) -> Result<(Login, String), RequestRejection> {
         let (user, difficulty) = info.port_options.split_difficulty(user);
-        let mut login = username::parse(user, worker, password)
+        let parse = if self.has_cryptonote_logins { cryptonote::parse } else { username::parse };
+        let mut login = parse(user, worker, password)
             .map_err(|(kind, problem)| RequestRejection::unauthorized(problem).with_kind(kind))?;
         login.starting_difficulty = login.starting_difficulty.or(difficulty);
         let address = self.payees.canonical_payee(&login.address).map_err(|error| {
@@ -280,6 +283,10 @@ impl Authorizer {
             settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
         if let Err(problem) = self.payees.check_payee(address, &settings.pool_address, version) {
             return Err(RequestRejection::unauthorized(problem).with_kind(RejectionKind::Address));
+        }
+        if login.has_payment_id && worker.is_none() && former.is_none() {
+            let rejection = RequestRejection::unauthorized(cryptonote::PAYMENT_ID_ADVICE);
+            return Err(rejection.with_kind(RejectionKind::Login));
         }
         let credentials = self.guard.admit(login, &gate, tokens_index)?;
         if let Some(rejection) = self.bans.rejection(&reputation, ban) {

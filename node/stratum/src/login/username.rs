@@ -32,6 +32,8 @@ pub struct Login {
     pub worker: String,
     /// The worker's legacy name, without a hash suffix, if it differs from `worker`.
     pub(crate) former_worker: Option<String>,
+    /// Whether the user name seems to include a payment ID; see [`super::cryptonote`].
+    pub(crate) has_payment_id: bool,
     /// A difficulty that is never adjusted.
     pub fixed_difficulty: Option<u64>,
     /// The difficulty at which adjustment starts.
@@ -117,7 +119,7 @@ pub(crate) fn split_dot_difficulty(user: &str) -> (&str, Option<u64>) {
 }
 
 /// Splits a user name into the leading address and the remainder.
-fn split_user(user: &str) -> (&str, &str) {
+pub(super) fn split_user(user: &str) -> (&str, &str) {
     let user = user.trim();
     let end = user.find(['.', '/', '+']).unwrap_or(user.len());
     (user[..end].trim_end(), &user[end..])
