@@ -11,6 +11,7 @@ use raftpool_ledger::{Clock, Cluster};
 
 use crate::accounts::UserService;
 use crate::coins::Coins;
+use crate::compatibility::ActivityCache;
 use crate::control::ClusterControl;
 use crate::dto::worker::OfflineAfter;
 use crate::events::Hub;
@@ -57,6 +58,7 @@ pub(crate) struct App {
     pub(crate) hub: Arc<Hub>,
     pub(crate) site: Arc<Site>,
     pub(crate) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) activity: Arc<ActivityCache>,
     pub(crate) weights: Arc<WeightsCache>,
     pub(crate) pool: Arc<PoolCache>,
     /// `None` if rate limiting is disabled.

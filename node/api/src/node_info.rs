@@ -50,6 +50,8 @@ pub struct PoolMetadata {
     pub family: &'static str,
     /// Pool IDs for the Miningcore-compatible API. If empty, the coin's name is used.
     pub miningcore_pool_ids: Vec<String>,
+    /// The lowest and the highest share difficulty; `None` if this node does not configure the coin.
+    pub difficulty_range: Option<(u64, u64)>,
 }
 
 /// The result of a health check.

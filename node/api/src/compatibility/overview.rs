@@ -5,7 +5,7 @@ use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
-use super::values::{Reply, coins, respond};
+use super::values::{Reply, coins, number, respond};
 use crate::app::App;
 use crate::dto::pool::{OfferedScheme, Pool};
 use crate::miner_stats::MinerStats;
@@ -25,6 +25,15 @@ impl Overview<'_> {
     pub(super) fn default_scheme(&self) -> Option<&OfferedScheme> {
         let schemes = &self.pool.settings.as_ref()?.schemes;
         schemes.iter().find(|scheme| scheme.is_default)
+    }
+
+    /// Returns the network's hashrate and difficulty. They are 0 without a template, as in the
+    /// originals, because front ends show a missing number as NaN.
+    pub(super) fn network(&self) -> (f64, f64) {
+        let parse = |text: &str| number(text).unwrap_or_default();
+        let template = self.template.as_ref();
+        let values = template.map(|it| (parse(&it.network_hashrate), parse(&it.network_difficulty)));
+        values.unwrap_or_default()
     }
 
     /// Returns the fee of the default scheme.

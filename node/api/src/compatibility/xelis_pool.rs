@@ -8,6 +8,7 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
 
+use super::activity::activity;
 use super::charts::{Chart, DAY_MS};
 use super::history::scan_payments;
 use super::overview::{read, read_overview, unpaid_atomic};
@@ -70,7 +71,11 @@ async fn ministats(State(app): State<App>) -> Reply {
 }
 
 async fn stats(State(app): State<App>) -> Reply {
-    read_overview(&app, |view, overview, now_ms| {
+    let activity = activity(&app).await;
+    read_overview(&app, move |view, overview, now_ms| {
+        let active = activity.values().chain([&overview.miner_stats.active]);
+        let (addresses, workers): (Vec<_>, Vec<_>) = active.map(|it| (it.miners, it.workers)).unzip();
+        let (network_hashrate, network_difficulty) = overview.network();
         let (pool, template) = (&overview.pool, overview.template.as_ref());
         let blocks = view.blocks(None, BLOCKS_MAX)?;
         let chart = day_chart(now_ms);
@@ -78,9 +83,9 @@ async fn stats(State(app): State<App>) -> Reply {
             "pool_hr": pool.hashrate,
             "connected_addresses": overview.miner_stats.active.miners,
             "connected_workers": overview.miner_stats.active.workers,
-            "net_hr": template.and_then(|template| number(&template.network_hashrate)),
+            "net_hr": network_hashrate,
             "height": template.map(|template| template.topoheight),
-            "difficulty": template.and_then(|template| number(&template.network_difficulty)),
+            "difficulty": network_difficulty,
             "reward": template.and_then(|template| template.miner_reward_atomic).map(xel),
             "effort": number(&pool.round_effort),
             "num_blocks_found": pool.totals.blocks,
@@ -89,7 +94,11 @@ async fn stats(State(app): State<App>) -> Reply {
             "last_block": blocks.first().map(last_block),
             "recent_blocks_found": blocks.iter().map(found_block).collect::<Value>(),
             "withdrawals": withdrawals(view, None)?,
-            "chart": { "hashrate": points(chart, &view.pool_series(chart.query())?) },
+            "chart": {
+                "hashrate": points(chart, &view.pool_series(chart.query())?),
+                "workers": workers,
+                "addresses": addresses,
+            },
         }))
     })
     .await

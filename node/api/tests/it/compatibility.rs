@@ -37,9 +37,10 @@ async fn miningcore_describes_the_pool_under_each_configured_id() -> Result<()> 
     assert_eq!(*info, get(&pool, POOL).await?["pool"]);
     assert_eq!(listed, get(&pool, "/api/pools/").await?);
     assert!(native["hashrate"].as_u64() > Some(0));
+    let vardiff = json!({"minDiff": 1_000.0, "maxDiff": 9_000_000.0});
     for (pointer, expected) in [
         ("/coin/symbol", json!("XEL")),
-        ("/ports", json!({"5077": {"difficulty": 50_000.0, "tls": false}})),
+        ("/ports", json!({"5077": {"difficulty": 50_000.0, "varDiff": vardiff, "tls": false}})),
         ("/paymentProcessing/minimumPayment", json!(0.0005)),
         ("/paymentProcessing/payoutScheme", json!("PPLNS")),
         ("/paymentProcessing/payoutSchemeConfig/factor", json!(2.0)),
@@ -154,8 +155,8 @@ async fn charts_divide_work_by_elapsed_time_and_show_idle_time_as_zero() -> Resu
 
     pool.clock.advance(1_800_000);
     let stats = get(&pool, &format!("{POOL}/performance")).await?;
-    let running = json!({"poolHashrate": 2_000, "validSharesPerSecond": 0, "created": NOW});
-    assert_eq!(stats, json!({ "stats": [running] }));
+    assert_eq!(column(&stats["stats"], "poolHashrate"), json!([2_000]));
+    assert_eq!(column(&stats["stats"], "created"), json!([NOW]));
     let chart = &get(&pool, "/stats").await?["chart"]["hashrate"];
     assert_eq!(column(chart, "h"), json!([6_000, 0, 0]));
     assert_eq!(chart[1]["t"], NOW_MS / 1_000 + 600);
@@ -224,5 +225,28 @@ async fn an_empty_ledger_gives_empty_lists() -> Result<()> {
     assert_eq!(get(&pool, POOL).await?["pool"]["topMiners"], json!([]));
     assert_eq!(get(&pool, &format!("{POOL}/blocks")).await?, json!([]));
     assert_eq!(get(&pool, "/stats").await?["chart"]["hashrate"], json!([]));
+    Ok(())
+}
+
+/// The fields are those that Miningcore.WebUI, miningcore-ui and xelis-pool's page read unchecked.
+#[tokio::test]
+async fn front_ends_get_every_number_that_they_chart_or_format() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.clock.advance(2 * 3_600_000 + 120_000);
+    pool.credit(BOB, "rig", 900_000)?;
+    let network = get(&pool, POOL).await?["pool"]["networkStats"]["networkDifficulty"].clone();
+    let stats = &get(&pool, &format!("{POOL}/performance")).await?["stats"];
+    assert_eq!(column(stats, "connectedMiners"), json!([2, 0, 1]));
+    assert_eq!(column(stats, "networkDifficulty"), json!([1024.0, 1024.0, network]));
+    assert_eq!(stats[0]["networkHashrate"], 1024.0 / 5.0);
+
+    let chart = &get(&pool, "/stats").await?["chart"];
+    for (series, latest) in [("addresses", [2, 0, 1]), ("workers", [3, 0, 1])] {
+        let counts: Vec<u64> = serde_json::from_value(chart[series].clone())?;
+        assert!(counts.len() == 25 && counts.ends_with(&latest), "{series}: {counts:?}");
+    }
+    let miner = get(&pool, &format!("{POOL}/miners/{BOB}")).await?;
+    assert!(miner["pendingShares"].as_f64() > Some(0.0), "{miner}");
+    assert_eq!(get(&pool, &format!("{POOL}/miners/xet:nobody")).await?["pendingShares"], 0);
     Ok(())
 }

@@ -12,7 +12,7 @@ use super::request::{Routed, Scope};
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::{BLOCKS_SCANNED_MAX, Payment, scan_blocks, scan_payments};
 use crate::compatibility::overview::{read, unpaid_atomic};
-use crate::compatibility::values::{Reply, coins, iso_time, link, respond};
+use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::page::ROWS_MAX;
 use crate::dto::worker::OfflineAfter;
 
@@ -29,6 +29,7 @@ const CHARTED_WORKERS_MAX: usize = ROWS_MAX;
 pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("perfMode", MODES)?;
     let (about, offline) = (app.about.clone(), app.offline_after());
+    let difficulty = app.live.node().template.and_then(|it| number(&it.network_difficulty));
     read(&app, move |view, now_ms| {
         let miner = match request.scope(view)? {
             Scope::Miner(address) => view.miner(address)?,
@@ -36,8 +37,8 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
         };
         let Some(miner) = miner else {
             return Ok(json!({
-                "pendingBalance": 0, "totalPaid": 0, "todayPaid": 0, "performanceSamples": [],
-                "totalConfirmedBlocks": 0, "totalPendingBlocks": 0,
+                "pendingShares": 0, "pendingBalance": 0, "totalPaid": 0, "todayPaid": 0,
+                "performanceSamples": [], "totalConfirmedBlocks": 0, "totalPendingBlocks": 0,
             }));
         };
         let address = miner.address.as_str();
@@ -47,7 +48,10 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
         let last_link = |last: &Payment| link(explorer, "{hash}", &last.transaction.to_string());
         let maturing = view.blocks_maturing()?;
         let chart = Chart { step, range_ms, now_ms };
+        // Miningcore sums the difficulty of the shares that can still earn a reward.
+        let window_blocks = miner.window_score as f64 / 2_f64.powi(64);
         Ok(json!({
+            "pendingShares": (window_blocks * difficulty.unwrap_or_default()).round(),
             "pendingBalance": coins(request.currency, unpaid_atomic(&miner)),
             "totalPaid": coins(request.currency, miner.paid_atomic),
             "todayPaid": coins(request.currency, today_atomic),
@@ -111,9 +115,13 @@ fn current_sample(
             true => view.worker_series(&miner.address, &worker.name, recent.query())?,
             false => None,
         };
+        let estimate = match worker.difficulty {
+            0 => 0.0,
+            difficulty => worker.hashrate as f64 / difficulty as f64,
+        };
         let rate = json!({
             "hashrate": worker.hashrate,
-            "sharesPerSecond": spans.map(|spans| recent.shares_per_second(&spans)),
+            "sharesPerSecond": spans.map_or(estimate, |spans| recent.shares_per_second(&spans)),
         });
         rates.insert(worker.name.clone(), rate);
     }

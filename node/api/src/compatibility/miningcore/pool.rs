@@ -1,5 +1,7 @@
 //! Pool endpoints: summary, hashrate chart and top miners.
 
+use std::collections::BTreeMap;
+
 use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Coin;
@@ -10,9 +12,10 @@ use serde_json::{Map, Value, json};
 use super::pools::Pools;
 use super::request::{PAGE_SIZE_DEFAULT, Routed};
 use crate::app::App;
+use crate::compatibility::activity::activity;
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::scan_blocks;
-use crate::compatibility::overview::{Overview, overview_value, read};
+use crate::compatibility::overview::{Overview, overview_value, read, read_overview};
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::cluster::ClusterStatus;
@@ -43,19 +46,49 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
     let ranges = [("Day", DAY_MS), ("Month", 30 * DAY_MS), ("Hour", HOUR_MS)];
     let range_ms = request.choice("r", ranges)?;
     let step = request.choice("i", [("Hour", Step::Hour), ("Day", Step::Day)])?;
-    read(&app, move |view, now_ms| {
+    let (activity, block_time_ms) = (activity(&app).await, app.about.block_time_ms.max(1));
+    read_overview(&app, move |view, overview, now_ms| {
         let chart = Chart { step, range_ms, now_ms };
         let samples = chart.samples(&view.pool_series(chart.query())?);
+        let difficulties = known_difficulties(view, overview, chart)?;
         let stats = samples.iter().map(|sample| {
+            let end_ms = sample.start_ms + step.length_ms();
+            let known = difficulties.range(..end_ms).next_back().or(difficulties.first_key_value());
+            let difficulty = known.map_or(0.0, |(_, difficulty)| *difficulty);
+            let active = match end_ms > now_ms {
+                true => Some(&overview.miner_stats.active),
+                false => activity.get(&sample.start_ms).filter(|_| step == Step::Hour),
+            };
             json!({
                 "poolHashrate": sample.hashrate,
+                "connectedMiners": active.map(|active| active.miners),
                 "validSharesPerSecond": round_rate(sample.shares_per_second),
+                "networkHashrate": difficulty * 1_000.0 / block_time_ms as f64,
+                "networkDifficulty": difficulty,
                 "created": iso_time(sample.start_ms),
             })
         });
         Ok(json!({ "stats": stats.collect::<Value>() }))
     })
     .await
+}
+
+/// Returns the network difficulty by time. It is known only for the pool's blocks and for now.
+fn known_difficulties(
+    view: &LedgerView<'_>,
+    overview: &Overview<'_>,
+    chart: Chart,
+) -> Result<BTreeMap<u64, f64>, StateError> {
+    let mut known = BTreeMap::new();
+    scan_blocks(view, |block| {
+        let is_in_range = block.found_at_ms >= chart.query().since_ms;
+        known.extend(is_in_range.then_some((block.found_at_ms, block.network_difficulty as f64)));
+        Ok(is_in_range)
+    })?;
+    if overview.template.is_some() {
+        known.insert(chart.now_ms, overview.network().1);
+    }
+    Ok(known)
 }
 
 pub(super) async fn miners(Routed(app, request): Routed) -> Reply {
@@ -68,7 +101,7 @@ pub(super) async fn miners(Routed(app, request): Routed) -> Reply {
 }
 
 async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
-    let (ports, about) = (ports(app.control.status().await), app.about.clone());
+    let (ports, about) = (ports(app.control.status().await, &app.about), app.about.clone());
     let coin = describe_coin(app.coin()?, &about);
     overview_value(app, move |view, overview, now_ms| {
         let pool = &overview.pool;
@@ -120,7 +153,10 @@ fn describe_coin(coin: &Coin, about: &PoolMetadata) -> Value {
 }
 
 /// Returns the Stratum ports of this node.
-fn ports(status: ClusterStatus) -> Map<String, Value> {
+fn ports(status: ClusterStatus, about: &PoolMetadata) -> Map<String, Value> {
+    let vardiff = about.difficulty_range.map(|(minimum, maximum)| {
+        json!({ "minDiff": minimum as f64, "maxDiff": maximum as f64 })
+    });
     let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
     let public = node.and_then(|node| node.public).unwrap_or_default();
     let endpoints = public.endpoints.into_iter();
@@ -129,6 +165,7 @@ fn ports(status: ClusterStatus) -> Map<String, Value> {
         .map(|endpoint| {
             let port = json!({
                 "difficulty": endpoint.starting_difficulty.0 as f64,
+                "varDiff": vardiff,
                 "tls": endpoint.encryption == Encryption::Tls,
             });
             (endpoint.port.to_string(), port)
@@ -149,11 +186,11 @@ fn payment_processing(overview: &Overview<'_>) -> Value {
 }
 
 fn network_stats(overview: &Overview<'_>) -> Value {
-    let template = overview.template.as_ref();
+    let (template, (hashrate, difficulty)) = (overview.template.as_ref(), overview.network());
     json!({
         "networkType": overview.pool.settings.as_ref().map(|settings| &settings.network),
-        "networkHashrate": template.and_then(|template| number(&template.network_hashrate)),
-        "networkDifficulty": template.and_then(|template| number(&template.network_difficulty)),
+        "networkHashrate": hashrate,
+        "networkDifficulty": difficulty,
         "blockHeight": template.map(|template| template.topoheight),
         "rewardType": "POW",
     })
