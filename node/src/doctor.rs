@@ -1,9 +1,11 @@
 //! Diagnoses the host, the configuration and a running node.
 //!
-//! Each check is independent, time-limited and has no lasting effect: the disk benchmark removes
-//! its file, and ports are bound only briefly and only while no node is running.
+//! Each check is independent, time-limited and has no lasting effect: the disk benchmark and the
+//! storage probe remove what they write, and ports are bound only briefly and only while no node
+//! is running.
 
 mod accounts;
+mod files;
 mod finding;
 pub(crate) mod gateways;
 mod host;
@@ -11,6 +13,7 @@ mod identity;
 mod names;
 mod node;
 mod price;
+mod storage;
 
 use std::path::Path;
 
@@ -30,6 +33,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);
     }
+    findings.extend(files::examine(config));
     findings.extend(node.findings);
     for mode in config.raw.test_modes_on_mainnet() {
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
@@ -37,6 +41,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(accounts::examine(&config.raw));
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
+    findings.extend(storage::examine(config).await);
     for coin in config.coins() {
         for mut finding in coin.kind.diagnose(&coin).await {
             finding.subject = coin.key(&finding.subject);

@@ -92,6 +92,8 @@ impl S3Server {
     pub fn bucket(&self, prefix: &str) -> Bucket {
         Bucket {
             url: format!("http://{}", self.address),
+            is_virtual_hosted: false,
+            sends_checksums: false,
             name: BUCKET.to_owned(),
             prefix: prefix.to_owned(),
             region: "us-east-1".to_owned(),

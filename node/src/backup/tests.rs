@@ -26,6 +26,7 @@ impl BackupFixture {
         let archive = flate2::read::GzDecoder::new(fs::File::open(archive).unwrap());
         let mut archive = tar::Archive::new(archive);
         archive.unpack(root.path()).unwrap();
+        fs::create_dir(root.path().join("remote")).unwrap();
         let mut found = list_backups(&root.path().join("backups")).unwrap();
         Self {
             storage: Storage::directory(root.path().join("remote")),

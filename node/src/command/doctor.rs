@@ -14,7 +14,7 @@ const EXIT_PROBLEM: u8 = 2;
 
 /// Diagnose a running node, or a host before a node starts on it
 ///
-/// Checks resource limits, disk, clock, ports, DNS names, certificates and the cluster, and the
+/// Checks resource limits, disk, clock, ports, DNS names, remote storage, certificates and the cluster, and the
 /// daemons, wallet and payouts of every coin. Reports each problem with a remedy, most severe first, and changes nothing.
 ///
 /// Exit codes: 0 if all checks pass; 1 if there are warnings; 2 if the node cannot work.

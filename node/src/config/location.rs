@@ -18,7 +18,8 @@ const DEFAULT_REGION: &str = "us-east-1";
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocationSection {
-    /// Directory to use instead of a bucket, such as a network mount. Excludes all other keys.
+    /// Directory to use instead of a bucket, such as a network mount. It must exist. Excludes all
+    /// other keys.
     pub directory: Option<PathBuf>,
     /// URL of the S3-compatible server without the bucket, such as
     /// "https://s3.eu-central-1.amazonaws.com". With http://, data is sent unencrypted.
@@ -40,6 +41,14 @@ pub struct LocationSection {
     pub secret_key_file: Option<PathBuf>,
     /// PEM file with the CA certificates to trust for this server instead of the system's.
     pub ca_file: Option<PathBuf>,
+    /// Whether requests name the bucket in the host name instead of the path, as Alibaba OSS and
+    /// Tencent COS require.
+    #[serde(default)]
+    pub virtual_hosted: bool,
+    /// Whether the bucket has Object Lock, which requires a checksum header on every upload. Some
+    /// services reject that header.
+    #[serde(default)]
+    pub object_lock: bool,
 }
 
 /// The full names of the keys of one [`LocationSection`], for error messages.
@@ -53,6 +62,8 @@ pub(crate) struct LocationKeys {
     pub(super) key_id: &'static str,
     pub(super) secret_key_file: &'static str,
     pub(super) ca_file: &'static str,
+    pub(super) virtual_hosted: &'static str,
+    pub(super) object_lock: &'static str,
 }
 
 /// Builds the [`LocationKeys`] for the named section.
@@ -68,6 +79,8 @@ macro_rules! location_keys {
             key_id: concat!($section, ".key_id"),
             secret_key_file: concat!($section, ".secret_key_file"),
             ca_file: concat!($section, ".ca_file"),
+            virtual_hosted: concat!($section, ".virtual_hosted"),
+            object_lock: concat!($section, ".object_lock"),
         }
     };
 }
@@ -86,6 +99,8 @@ impl LocationSection {
             (keys.prefix, self.prefix.is_some(), false),
             (keys.region, self.region.is_some(), false),
             (keys.ca_file, self.ca_file.is_some(), false),
+            (keys.virtual_hosted, self.virtual_hosted, false),
+            (keys.object_lock, self.object_lock, false),
         ];
         for (key, is_set, is_required) in bucket_keys {
             let (is_valid, problem) = match self.directory {
@@ -100,6 +115,11 @@ impl LocationSection {
             "invalid URL: expected https://HOST or https://HOST:PORT, without credentials or a \
              path; name the bucket in `bucket`"
                 .into(),
+        )?;
+        require(
+            !self.virtual_hosted || self.url.as_deref().is_some_and(has_host_name),
+            keys.virtual_hosted,
+            "requires a host name in `url`, not an IP address".into(),
         )?;
         let is_name = |text: &str| is_key(text) && !text.contains('/');
         require(
@@ -160,6 +180,8 @@ impl Config {
         let region = section.region.as_deref().unwrap_or(DEFAULT_REGION);
         let bucket = Bucket {
             url: section.url.clone().unwrap_or_default(),
+            is_virtual_hosted: section.virtual_hosted,
+            sends_checksums: section.object_lock,
             name: section.bucket.clone().unwrap_or_default(),
             prefix: section.prefix.clone().unwrap_or_default(),
             region: region.to_ascii_lowercase(),
@@ -181,6 +203,10 @@ fn is_server_url(url: &str) -> bool {
             && !url.contains(['@', '?', '#'])
     };
     url.parse().is_ok_and(is_valid) && reqwest::Url::parse(url).is_ok()
+}
+
+fn has_host_name(url: &str) -> bool {
+    reqwest::Url::parse(url).is_ok_and(|url| url.domain().is_some())
 }
 
 /// Deserializes a trimmed string. An empty string counts as unset.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::path::Path as ObjectPath;
 use object_store::{
     GetOptions, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
@@ -29,8 +29,13 @@ const PART_BYTES: usize = 8 << 20;
 /// The address and credentials of a bucket.
 #[derive(Clone)]
 pub struct Bucket {
-    /// The server URL, such as `https://s3.eu-central-1.amazonaws.com`. Requests use path style.
+    /// The server URL, such as `https://s3.eu-central-1.amazonaws.com`, without the bucket.
     pub url: String,
+    /// Whether requests name the bucket in the host name instead of the path.
+    pub is_virtual_hosted: bool,
+    /// Whether uploads carry a checksum header. Object Lock requires one, and some services reject
+    /// it.
+    pub sends_checksums: bool,
     pub name: String,
     /// Prepended to every key. Must be empty or a valid key.
     pub prefix: String,
@@ -66,17 +71,21 @@ impl BucketClient {
         let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
         let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
         // Without both parts of the key, the library would query the instance metadata service.
-        let client = AmazonS3Builder::new()
+        let mut builder = AmazonS3Builder::new()
             .with_access_key_id(&bucket.key_id)
             .with_secret_access_key(&bucket.secret_key)
-            .with_endpoint(&bucket.url)
+            .with_endpoint(endpoint(bucket))
+            .with_virtual_hosted_style_request(bucket.is_virtual_hosted)
             .with_bucket_name(&bucket.name)
             .with_region(&bucket.region)
             // Not every S3-compatible server implements bulk deletion.
             .with_disable_bulk_delete(true)
             .with_retry(retry)
-            .with_http_connector(transport)
-            .build();
+            .with_http_connector(transport);
+        if bucket.sends_checksums {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        }
+        let client = builder.build();
         Ok(Self {
             client: client.map_err(|error| invalid(format!("cannot use {name}: {error}")))?,
             prefix: bucket.prefix.clone(),
@@ -205,6 +214,14 @@ impl BucketClient {
 impl fmt::Debug for BucketClient {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.name)
+    }
+}
+
+/// Returns the URL for the library, which does not add the bucket to a host name itself.
+fn endpoint(bucket: &Bucket) -> String {
+    match bucket.is_virtual_hosted {
+        true => bucket.url.replacen("://", &format!("://{}.", bucket.name), 1),
+        false => bucket.url.clone(),
     }
 }
 

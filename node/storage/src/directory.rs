@@ -26,7 +26,7 @@ impl Directory {
         key: &str,
         mut content: impl Read + Send + 'static,
     ) -> Result<(), StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let object = path.display().to_string();
         let written = blocking(move || {
             let pending = PendingFile::create(path)?;
@@ -41,7 +41,7 @@ impl Directory {
         key: &str,
         range: Option<Range<u64>>,
     ) -> Result<Chunks, StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let range = range.unwrap_or(0..u64::MAX);
         let opened = async {
             let mut file = tokio::fs::File::open(&path).await?;
@@ -58,7 +58,7 @@ impl Directory {
     }
 
     pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         match tokio::fs::metadata(&path).await {
             Ok(found) if found.is_file() => Ok(to_object(key.to_owned(), &found)),
             Ok(_) => Err(classify(&path, ErrorKind::NotFound.into())),
@@ -67,17 +67,38 @@ impl Directory {
     }
 
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
-        let object = self.root.join(prefix).display().to_string();
+        let object = self.path(prefix).await?.display().to_string();
         let (root, prefix) = (self.root.clone(), prefix.to_owned());
         let listed = blocking(move || walk(&root, prefix)).await;
         listed.map_err(|error| storage_error(object, error))
     }
 
     pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let file = path.clone();
         let deleted = blocking(move || fs::remove_file(&file).and_then(|()| sync_parent(&file)));
         deleted.await.map_err(|error| classify(&path, error))
+    }
+
+    /// Writes only a temporary file, because a subdirectory would belong to the caller, who may not
+    /// be the node's user.
+    pub(crate) async fn probe(&self) -> Result<(), StorageError> {
+        let path = self.path("probe").await?;
+        let written = blocking(move || PendingFile::create(path)?.file().sync_all()).await;
+        written.map_err(|error| storage_error(self.root.display().to_string(), error))
+    }
+
+    /// Returns the path of `key`. Fails if the root is missing, which says nothing about the object.
+    async fn path(&self, key: &str) -> Result<PathBuf, StorageError> {
+        let error = match tokio::fs::metadata(&self.root).await {
+            Ok(_) => return Ok(self.root.join(key)),
+            Err(error) if error.kind() == ErrorKind::NotFound => io::Error::other(
+                "the directory does not exist; mount its file system, or create it for the node's \
+                 user",
+            ),
+            Err(error) => error,
+        };
+        Err(storage_error(self.root.display().to_string(), error))
     }
 }
 

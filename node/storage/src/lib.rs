@@ -34,6 +34,7 @@ pub use error::StorageError;
 const MEMORY_BYTES_MAX: usize = 256 << 20;
 /// Maximum number of objects in one listing.
 const OBJECTS_MAX: usize = 1_000_000;
+const PROBE_PREFIX: &str = "doctor";
 
 type Chunks = BoxStream<'static, Result<Bytes, StorageError>>;
 
@@ -70,7 +71,8 @@ pub fn is_key(text: &str) -> bool {
 }
 
 impl Storage {
-    /// Opens storage in a directory, which the first write creates.
+    /// Opens storage in a directory. Every operation fails while the directory does not exist,
+    /// because creating it would hide a missing mount.
     pub fn directory(root: impl Into<PathBuf>) -> Self {
         Self(Backend::Directory(Directory { root: root.into() }))
     }
@@ -191,6 +193,20 @@ impl Storage {
             Err(error) if error.is_missing() => Ok(()),
             other => other,
         }
+    }
+
+    /// Checks that objects can be listed, written and read, and deleted if `needs_delete`. In a
+    /// bucket, it uses the object `doctor/NAME`, which remains only if it cannot be deleted.
+    pub async fn probe(&self, name: &str, needs_delete: bool) -> Result<(), StorageError> {
+        if let Backend::Directory(directory) = &self.0 {
+            return directory.probe().await;
+        }
+        let key = joined(PROBE_PREFIX, name);
+        self.list(PROBE_PREFIX).await?;
+        self.put(&key, PROBE_PREFIX.into()).await?;
+        self.get(&key).await?;
+        let deleted = self.delete(&key).await;
+        if needs_delete { deleted } else { Ok(()) }
     }
 
     async fn collect(&self, key: &str, range: Option<Range<u64>>) -> Result<Bytes, StorageError> {

@@ -7,17 +7,41 @@ use tokio::net::TcpListener;
 
 use super::*;
 
-fn bucket_at(address: SocketAddr) -> Storage {
-    let bucket = Bucket {
+fn settings_at(address: SocketAddr) -> Bucket {
+    Bucket {
         url: format!("http://{address}"),
+        is_virtual_hosted: false,
+        sends_checksums: false,
         name: "pool".into(),
         prefix: "main".into(),
         region: "us-east-1".into(),
         key_id: "the-key-id".into(),
         secret_key: "hunter2".into(),
         ca_pem: None,
+    }
+}
+
+fn bucket_at(address: SocketAddr) -> Storage {
+    Storage::bucket(&settings_at(address)).unwrap()
+}
+
+/// Uploads an empty object, and returns the head of the request in lower case.
+async fn upload_request(change: impl FnOnce(&mut Bucket)) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut bucket = settings_at(listener.local_addr().unwrap());
+    change(&mut bucket);
+    let storage = Storage::bucket(&bucket).unwrap();
+    let serve = async {
+        let ((mut stream, _), mut request) = (listener.accept().await.unwrap(), Vec::new());
+        while !request.ends_with(b"\r\n\r\n") {
+            request.push(stream.read_u8().await.unwrap());
+        }
+        let response = b"HTTP/1.1 200 OK\r\netag: \"1\"\r\ncontent-length: 0\r\n\r\n";
+        stream.write_all(response).await.unwrap();
+        String::from_utf8(request).unwrap().to_lowercase()
     };
-    Storage::bucket(&bucket).unwrap()
+    let (request, ()) = tokio::join!(serve, async { storage.put("a", "".into()).await.unwrap() });
+    request
 }
 
 /// Starts a server that sends the same response to every bodyless request.
@@ -40,6 +64,7 @@ async fn mock_server(status: &str, headers: &str, body: &str) -> Storage {
 #[tokio::test]
 async fn directory_round_trips_objects_and_hides_temporary_files() {
     let root = tempfile::tempdir().unwrap();
+    std::fs::create_dir_all(root.path().join("new/objects")).unwrap();
     let storage = Storage::directory(root.path().join("new/objects"));
     assert_eq!(storage.list("").await.unwrap(), []);
     assert!(storage.get("a/b").await.unwrap_err().is_missing());
@@ -61,6 +86,46 @@ async fn directory_round_trips_objects_and_hides_temporary_files() {
         storage.delete("a/b").await.unwrap();
     }
     assert!(storage.head("a/b").await.unwrap_err().is_missing());
+}
+
+#[tokio::test]
+async fn missing_mount_fails_every_operation_and_creates_nothing() {
+    let mount_point = tempfile::tempdir().unwrap();
+    let root = mount_point.path().join("pool");
+    let storage = Storage::directory(&root);
+    for result in [
+        storage.put("a/b", "x".into()).await,
+        storage.get("a/b").await.map(drop),
+        storage.head("a/b").await.map(drop),
+        storage.list("").await.map(drop),
+        storage.delete("a/b").await,
+        storage.probe("1", true).await,
+    ] {
+        let Err(StorageError::Unreachable { source, .. }) = result else { panic!("{result:?}") };
+        assert!(source.to_string().contains("mount its file system"));
+    }
+    assert!(!root.exists());
+    std::fs::create_dir(&root).unwrap();
+    storage.probe("1", true).await.unwrap();
+    assert_eq!(std::fs::read_dir(&root).unwrap().count(), 0);
+}
+
+#[tokio::test]
+async fn addressing_and_checksums_follow_the_settings() {
+    let plain = upload_request(|_| {}).await;
+    assert!(plain.starts_with("put /pool/main/a ") && !plain.contains("x-amz-checksum"));
+
+    let locked = upload_request(|bucket| bucket.sends_checksums = true).await;
+    let checksum = "x-amz-checksum-sha256: 47deqpj8hbsa+/timw+5jceuqerkm5nmpjwzg3hsufu=";
+    assert!(locked.contains(checksum) && locked.contains(";x-amz-checksum-sha256;"), "{locked}");
+
+    // The bucket and the server together form the loopback address, which needs no resolver.
+    let hosted = upload_request(|bucket| {
+        (bucket.name, bucket.url) = ("127".into(), bucket.url.replacen("127.", "", 1));
+        bucket.is_virtual_hosted = true;
+    });
+    let hosted = hosted.await;
+    assert!(hosted.starts_with("put /main/a ") && hosted.contains("host: 127.0.0.1:"), "{hosted}");
 }
 
 #[tokio::test]

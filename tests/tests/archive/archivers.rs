@@ -100,7 +100,7 @@ fn check_single_lines_file(fixture: &ArchiveFixture, node_id: u64) -> Result<()>
 async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()> {
     let mut fixture = ArchiveFixture::new(due_state().await?, true)?;
     let (history, remote) = (fixture.history(1)?, fixture.remote.clone().context("no remote")?);
-    std::fs::write(&remote, "not a directory")?;
+    std::fs::remove_dir(&remote)?;
     fixture.start(1, None);
     let stalled = fixture.rounds(3).await[&1].stalled.clone();
     ensure_contains(&stalled.unwrap_or_default(), "only 1 of 3 voters")?;
@@ -111,7 +111,7 @@ async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()>
     ensure_contains(&stalled.unwrap_or_default(), "cannot use the remote archive")?;
     fixture.expect_stage(Stage::Sealed)?;
 
-    std::fs::remove_file(&remote)?;
+    std::fs::create_dir(&remote)?;
     fixture.network.ledger.fail_next(2, Fault::UnknownApplied);
     ensure!(fixture.rounds(ROUNDS).await.values().all(is_healthy));
     fixture.expect_stage(Stage::Pruned)?;

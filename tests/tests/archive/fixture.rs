@@ -60,6 +60,7 @@ impl ArchiveFixture {
     /// Creates three voters, none of them running. Node 1 is the leader.
     pub fn new(state: MemoryState, has_remote: bool) -> Result<Self> {
         let root = tempfile::tempdir()?;
+        std::fs::create_dir(root.path().join("remote"))?;
         Ok(Self {
             network: Arc::new(Network {
                 ledger: MemoryCluster::with_state(state),

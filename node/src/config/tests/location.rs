@@ -57,3 +57,11 @@ fn a_bucket_is_not_opened_without_its_secret() {
     let storage = config.open_backup_remote().unwrap().unwrap();
     assert_eq!(storage.to_string(), "s3://pool/main/backups");
 }
+
+#[test]
+fn virtual_hosting_requires_a_host_name() {
+    let keys = format!("{BUCKET}virtual_hosted = true\nobject_lock = true\n");
+    parse(&with(&keys), &[]).unwrap();
+    let error = parse(&with(&keys.replace("s3.example.org", "127.0.0.1")), &[]).unwrap_err();
+    assert!(error.to_string().starts_with("backup.remote.virtual_hosted: requires a host name"));
+}
