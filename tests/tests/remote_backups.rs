@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_storage::{Storage, StorageError};
-use raftpool_tests::command::ensure_contains;
+use raftpool_storage::{Bucket, Storage, StorageError};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::s3::S3Server;
@@ -47,6 +48,7 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
         node.run_cli(&["payout", "resume"], &[])?;
     }
     ensure!(remote_names(node)? == names[1..], "{names:?}");
+    ensure_contains(&node.run_cli(&["backup", "list"], &[])?, "ledger last changed")?;
     let newest = check_corruption(node, &storage).await?;
     check_no_unreferenced_files(&storage).await?;
 
@@ -72,9 +74,66 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
     pool.verify_ledger()
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_reports_unusable_remote_storage() -> Result<()> {
+    let Some(s3) = S3Server::start().await? else {
+        return Ok(());
+    };
+    let mut pool = Pool::start(PoolOptions::default()).await?;
+    pool.stop_node().await;
+    let (file, wrong_secret) = (pool.config_file(), pool.directory().join("wrong"));
+    std::fs::write(&wrong_secret, "wrong")?;
+    let base = std::fs::read_to_string(&file)? + "\n[backup]\ndirectory = \"backups\"\n";
+    let good = s3.section("backup.remote", PREFIX) + "object_lock = true\n";
+    let (start, _) = good.split_once("secret_key_file").context("no secret")?;
+    let secret = |file: &str| format!("{start}secret_key_file = {file:?}\n");
+    for (section, expected) in [
+        (good.clone(), "fine     backup.remote: s3://"),
+        (good.replace("bucket = \"", "bucket = \"no-"), "PROBLEM  backup.remote: cannot access"),
+        (secret("wrong"), "PROBLEM  backup.remote: access to s3://"),
+        (secret("absent"), "RAFTPOOL__BACKUP__REMOTE__SECRET_KEY_FILE"),
+        ("[archive.remote]\ndirectory = \"mount/pool\"".into(), "the directory does not exist"),
+    ] {
+        std::fs::write(&file, format!("{base}{section}"))?;
+        let output = run(&["doctor".as_ref(), file.as_os_str()])?;
+        ensure_contains(&String::from_utf8(output.stdout)?, expected)?;
+    }
+    ensure!(s3.storage(PREFIX)?.list("").await?.is_empty(), "the probe remains");
+    ensure!(!pool.directory().join("mount").exists());
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_creates_no_scheduled_backup_before_it_has_caught_up() -> Result<()> {
+    let options = ClusterOptions { is_plain: true, ..ClusterOptions::default() };
+    let pool = ClusterPool::start(options).await?;
+    let leader = pool.member(pool.leader().await?)?;
+    let behind = pool.member(leader.id % 3 + 1)?;
+    behind.process.stop().await;
+    leader.process.run_cli(&["payout", "pause"], &[])?;
+    let status = leader.process.run_cli_json(&["payout", "status"], &[])?;
+    let missed = status["changes"][0]["index"].as_u64().context("no index")?;
+    for member in pool.running().await {
+        member.process.kill().await;
+    }
+
+    let directory = pool.root().join("late-backups").display().to_string();
+    behind.process.start(&[("RAFTPOOL__BACKUP__DIRECTORY", &directory)]).await?;
+    let logs = async |message: &str| {
+        let is_logged = || async { Ok(behind.process.log().contains(message).then_some(())) };
+        wait::until(message, DEADLINE, is_logged).await
+    };
+    logs("backups start when this node has caught up").await?;
+    leader.process.start(&[]).await?;
+    logs("backup created").await?;
+    let first = raftpool_store::list_backups(directory.as_ref())?.remove(0);
+    ensure!(first.info?.index >= missed);
+    Ok(())
+}
+
 /// Tests the storage operations that backups of a small ledger do not exercise.
 async fn check_storage(s3: &S3Server) -> Result<()> {
-    let storage = s3.storage("other")?;
+    let storage = Storage::bucket(&Bucket { sends_checksums: true, ..s3.bucket("other") })?;
     let directory = tempfile::tempdir()?;
     let (file, copy) = (directory.path().join("in"), directory.path().join("out"));
     let large = b"0123456789".repeat(900_000);

@@ -206,8 +206,10 @@ fn completeness(info: &BackupInfo) -> String {
 
 fn describe(info: &BackupInfo) -> String {
     let age = duration(now_ms().saturating_sub(info.made_at_ms));
+    let ledger_age = duration(now_ms().saturating_sub(info.ledger_time_ms));
     format!(
-        "log index {}, {age} old, {} bytes, node {} of cluster {}, created by version {}",
+        "log index {}, {age} old, {} bytes, node {} of cluster {}, created by version {}, ledger \
+         last changed {ledger_age} ago",
         info.index, info.size_bytes, info.node, info.cluster, info.program
     )
 }
