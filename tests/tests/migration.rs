@@ -123,6 +123,23 @@ async fn balances_are_checked_imported_once_and_paid_once() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn only_the_unrecorded_payment_is_deducted_and_only_once() -> Result<()> {
+    let (pool, paid) = start_with_used_wallet().await?;
+    let node = &pool.node;
+    node.run_cli(&["payout", "pause"], &[])?;
+    let rows = format!("address,amount,paid\n{paid},0.8,0.1\n{},0.05,0\n", MINERS[0]);
+    let file = save(pool.directory(), "a.csv", &rows)?;
+    let printed = import(node, &file, &["--already-paid=deduct"])?;
+    ensure_contains(&printed, "Possibly already paid   0.20000000 XEL")?;
+    ensure_contains(&printed, "Imported 0.65000000 XEL. Addresses: 2.")?;
+    ensure_contains(&import(node, &file, &["--already-paid=deduct"])?, "Addresses: 0.")?;
+    let conflict = import_error(node, &file, &["--already-paid=import"])?;
+    ensure_contains(&conflict, "0.60000000 XEL was imported")?;
+    ensure!(balances(node).await? == 65_000_000);
+    ensure_contains(&import(node, &file, &["--undo"])?, "Took back 0.65000000 XEL")
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn xelis_pool_database_is_imported_undone_and_reimported() -> Result<()> {
     let (mut pool, _) = start_with_used_wallet().await?;
     let node = &pool.node;

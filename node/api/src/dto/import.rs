@@ -9,7 +9,7 @@ use crate::number::Decimal;
 #[serde(deny_unknown_fields)]
 pub struct ImportRequest {
     pub author: String,
-    /// Shown in the miners' statements.
+    /// Shown only to operators.
     pub reason: String,
     /// At most 1,000 balances.
     pub balances: Vec<ImportedBalance>,

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use anyhow::ensure;
 use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
 
-use super::Decision;
+use super::AlreadyPaid;
 use super::rows::{Balance, format_list};
 use crate::coins::Recipient;
 use crate::formatting::pluralize;
@@ -25,10 +25,11 @@ pub(super) struct Plan {
     pub(super) new: Vec<Balance>,
     /// Number of addresses that are already in the desired state.
     unchanged: usize,
-    /// Addresses that were already imported with a different amount.
-    conflicts: Vec<String>,
+    /// Balances that were already imported with a different amount, each with that amount.
+    conflicts: Vec<(Balance, u64)>,
     /// Balances that the wallet may already have paid.
     suspects: Vec<String>,
+    /// The part of those balances that appears to be paid.
     suspect_atomic: u128,
     /// Number of wallet transactions that cannot be compared with the balances.
     unexplained_transactions: u64,
@@ -45,7 +46,6 @@ impl Plan {
     /// Adds a batch of rows, comparing each with the opening balance that the ledger has for its
     /// address.
     pub(super) fn add(&mut self, batch: &[Balance], ledger: &OpeningBalances) {
-        let coin = &self.coin;
         self.pool_threshold_atomic = ledger.pool_threshold_atomic.0;
         for (balance, known) in batch.iter().zip(&ledger.amounts_atomic) {
             let known = known.map(|known| u64::try_from(known.0).unwrap_or(u64::MAX));
@@ -56,14 +56,15 @@ impl Plan {
                 (true, None) => self.unchanged += 1,
                 (false, Some(known)) if known == balance.amount_atomic => self.unchanged += 1,
                 (false, None | Some(0)) => self.new.push(balance.clone()),
-                (false, Some(known)) => self.conflicts.push(format!(
-                    "{}: {} was imported, the file has {}",
-                    balance.address,
-                    coin.amount(known),
-                    coin.amount(balance.amount_atomic)
-                )),
+                (false, Some(known)) => self.conflicts.push((balance.clone(), known)),
             }
         }
+    }
+
+    /// Returns whether the wallet's history can change the plan.
+    pub(super) fn needs_wallet(&self, decision: Option<AlreadyPaid>) -> bool {
+        let may_be_deducted = decision == Some(AlreadyPaid::Deduct) && !self.conflicts.is_empty();
+        !self.new.is_empty() || may_be_deducted
     }
 
     /// Finds the balances that the wallet may already have paid. If one is skipped, its threshold
@@ -71,7 +72,7 @@ impl Plan {
     pub(super) fn compare_with_wallet(
         &mut self,
         wallet: &ImportWallet,
-        decision: Option<Decision>,
+        decision: Option<AlreadyPaid>,
     ) {
         self.surplus_atomic = Some(wallet.surplus_atomic.0);
         self.unexplained_transactions = wallet.history.unexplained_transactions;
@@ -81,18 +82,30 @@ impl Plan {
             (Recipient { address, data }, sent)
         });
         let recipients: HashMap<_, _> = recipients.collect();
+        let paid_part = |balance: &Balance| {
+            evidence_of_payment(balance, recipients.get(&balance.recipient)?, coin)
+        };
         for balance in &mut self.new {
-            let recipient = recipients.get(&balance.recipient);
-            let Some(evidence) = recipient.and_then(|it| evidence_of_payment(balance, it, coin))
-            else {
+            let Some((paid_atomic, evidence)) = paid_part(balance) else {
                 continue;
             };
-            let (address, amount) = (balance.address.as_str(), coin.amount(balance.amount_atomic));
-            self.suspects.push(format!("{address}: balance {amount}; {evidence}"));
-            self.suspect_atomic += u128::from(balance.amount_atomic);
-            if decision == Some(Decision::Skip) {
-                balance.amount_atomic = 0;
+            let [amount, paid] = [balance.amount_atomic, paid_atomic].map(|it| coin.amount(it));
+            let address = &balance.address;
+            self.suspects.push(format!("{address}: balance {amount}, paid {paid}; {evidence}"));
+            self.suspect_atomic += u128::from(paid_atomic);
+            match decision {
+                Some(AlreadyPaid::Deduct) => balance.amount_atomic -= paid_atomic,
+                Some(AlreadyPaid::Skip) => balance.amount_atomic = 0,
+                Some(AlreadyPaid::Import) | None => {}
             }
+        }
+        if decision == Some(AlreadyPaid::Deduct) {
+            // A repeated command finds the reduced amounts in the ledger.
+            let count = self.conflicts.len();
+            self.conflicts.retain(|(balance, known)| {
+                paid_part(balance).is_none_or(|(paid, _)| balance.amount_atomic - paid != *known)
+            });
+            self.unchanged += count - self.conflicts.len();
         }
     }
 
@@ -147,17 +160,21 @@ impl Plan {
     }
 
     /// Fails with instructions if the operator must resolve a problem before the import.
-    pub(super) fn check(&self, already_paid: Option<Decision>) -> anyhow::Result<()> {
+    pub(super) fn check(&self, already_paid: Option<AlreadyPaid>) -> anyhow::Result<()> {
+        let conflict = |(balance, known): &(Balance, u64)| {
+            let [known, new] = [*known, balance.amount_atomic].map(|it| self.coin.amount(it));
+            format!("{}: {known} was imported, the file has {new}", balance.address)
+        };
         ensure!(
             self.conflicts.is_empty(),
             "these addresses already have a different opening balance; correct them with \
              `raftpool miner adjust` and leave them out, or take the import back with --undo:{}",
-            format_list(&self.conflicts)
+            format_list(&Vec::from_iter(self.conflicts.iter().map(conflict)))
         );
         ensure!(
             self.suspects.is_empty() || already_paid.is_some(),
             "some balances may have been paid already; check the transactions listed above, then \
-             pass --already-paid skip or --already-paid import"
+             pass --already-paid with deduct, skip or import"
         );
         let available_atomic = self.surplus_atomic.unwrap_or(u128::MAX);
         let missing_atomic = self.new_atomic().saturating_sub(available_atomic);
@@ -170,28 +187,36 @@ impl Plan {
     }
 }
 
-/// Returns evidence that the wallet has already paid this balance, if any.
+/// Returns the part of a balance that the wallet appears to have paid, if any, with the evidence.
+/// The part is at most the balance.
 ///
 /// Other pools reduce a balance only after the wallet has responded, so a lost response leaves a
 /// paid balance in their database.
-fn evidence_of_payment(balance: &Balance, sent: &PastRecipient, coin: &PoolCoin) -> Option<String> {
+fn evidence_of_payment(
+    balance: &Balance,
+    sent: &PastRecipient,
+    coin: &PoolCoin,
+) -> Option<(u64, String)> {
     let (amount_atomic, last_atomic) = (u128::from(balance.amount_atomic), sent.last_atomic.0);
     if amount_atomic == 0 {
         return None;
     }
     let last = format!("{} in {}", coin.amount(last_atomic), sent.last_tx_hash);
-    if let Some(paid_atomic) = balance.paid_atomic
-        && sent.total_atomic.0 > u128::from(paid_atomic)
-    {
-        let (total, paid) = (coin.amount(sent.total_atomic), coin.amount(paid_atomic));
-        return Some(format!(
-            "the wallet sent {total} but only {paid} is recorded as paid; last {last}"
-        ));
-    }
     let flat_fee_atomic = u128::from(coin.currency.one_atomic() / FEES_PER_COIN);
     let fee_atomic = (amount_atomic / FEE_DIVISOR).max(flat_fee_atomic);
     let is_match = (last_atomic..=last_atomic + fee_atomic).contains(&amount_atomic);
-    is_match.then(|| format!("the wallet last sent {last}"))
+    if let Some(paid_atomic) = balance.paid_atomic
+        && sent.total_atomic.0 > u128::from(paid_atomic)
+    {
+        let unrecorded = u64::try_from(sent.total_atomic.0 - u128::from(paid_atomic));
+        // Recorded payments include their fees, so the difference understates a matching transfer.
+        let part_atomic = unrecorded.ok().filter(|_| !is_match).unwrap_or(u64::MAX);
+        let (total, paid) = (coin.amount(sent.total_atomic), coin.amount(paid_atomic));
+        let evidence =
+            format!("the wallet sent {total} but only {paid} is recorded as paid; last {last}");
+        return Some((part_atomic.min(balance.amount_atomic), evidence));
+    }
+    is_match.then(|| (balance.amount_atomic, format!("the wallet last sent {last}")))
 }
 
 #[cfg(test)]
@@ -201,8 +226,8 @@ mod tests {
     const MINER: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 
     #[test]
-    fn balance_is_suspect_if_it_matches_last_transfer_or_unrecorded_payment() {
-        let is_suspect = |amount_atomic: u64, paid_atomic, total: u64, last: u64| {
+    fn paid_part_is_the_matching_last_transfer_or_the_unrecorded_amount() {
+        let paid_part = |amount_atomic: u64, paid_atomic, total: u64, last: u64| {
             let balance = Balance {
                 address: MINER.into(),
                 recipient: Recipient::plain(MINER),
@@ -217,15 +242,18 @@ mod tests {
                 last_atomic: last.into(),
                 last_tx_hash: "ab".into(),
             };
-            evidence_of_payment(&balance, &sent, &PoolCoin::default()).is_some()
+            evidence_of_payment(&balance, &sent, &PoolCoin::default()).map(|(part, _)| part)
         };
         let coin = 100_000_000;
-        assert!(is_suspect(coin, None, coin, coin));
-        assert!(is_suspect(coin, None, 5 * coin, coin - 50_000), "less a fee");
-        assert!(!is_suspect(coin / 2, None, coin, coin), "earned since");
-        assert!(!is_suspect(2 * coin, None, coin, coin), "earned since");
-        assert!(is_suspect(2 * coin, Some(0), coin, coin), "not recorded");
-        assert!(!is_suspect(2 * coin, Some(coin + 50_000), coin, coin));
-        assert!(!is_suspect(0, Some(0), coin, coin), "nothing to pay twice");
+        assert_eq!(paid_part(coin, None, coin, coin), Some(coin));
+        assert_eq!(paid_part(coin, None, 5 * coin, coin - 50_000), Some(coin), "less a fee");
+        assert_eq!(paid_part(coin / 2, None, coin, coin), None, "earned since");
+        assert_eq!(paid_part(2 * coin, None, coin, coin), None, "earned since");
+        assert_eq!(paid_part(5 * coin, Some(0), coin, coin), Some(coin), "not recorded");
+        assert_eq!(paid_part(coin, Some(0), 9 * coin, 3 * coin), Some(coin), "no debt");
+        let net = coin - 50_000;
+        assert_eq!(paid_part(coin, Some(3 * coin), 4 * net, net), Some(coin), "with all fees");
+        assert_eq!(paid_part(2 * coin, Some(coin + 50_000), coin, coin), None);
+        assert_eq!(paid_part(0, Some(0), coin, coin), None, "nothing to pay twice");
     }
 }
