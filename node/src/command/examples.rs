@@ -1,5 +1,15 @@
 //! The "Examples:" sections of the help. A test in `help.rs` parses every command line in them.
 
+pub(super) const FIRST_STEPS: &str = r"Examples:
+  # Try a simulated pool, which needs no other software
+  raftpool demo
+
+  # Configure, check and start a real pool; see `raftpool help one-node`
+  raftpool config init single --pool-address ADDRESS \
+    --wallet http://127.0.0.1:8081 --output raftpool.toml
+  raftpool doctor raftpool.toml
+  raftpool run raftpool.toml";
+
 pub(super) const RUN: &str = r"Examples:
   # Start a node
   raftpool run raftpool.toml";
@@ -43,6 +53,22 @@ pub(super) const CONFIG_INIT: &str = r"Examples:
 pub(super) const CONFIG_CHECK: &str = r"Examples:
   # Validate a file before you start or restart the node
   raftpool config check raftpool.toml";
+
+pub(super) const CLUSTER_INVITE: &str = r"Examples:
+  # Expand a standalone node to three nodes
+  raftpool cluster invite raftpool.toml --count 2 \
+    --address node-1.pool.example:5078
+
+  # Invite a replacement for node 3
+  raftpool cluster invite raftpool.toml --replace 3";
+
+pub(super) const CLUSTER_JOIN: &str = r"Examples:
+  # Join, and run the node as a systemd service
+  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION
+
+  # Join under a host name, and run the node in this terminal
+  raftpool cluster join raftpool.toml INVITATION \
+    --address node-2.pool.example:5078";
 
 pub(super) const CLUSTER_INIT: &str = r"Examples:
   # Bootstrap the cluster; run this on the first node only
@@ -135,6 +161,18 @@ pub(super) const GATEWAY_RESOLVE: &str = r#"Examples:
 pub(super) const GATEWAY_EXPORT: &str = r"Examples:
   # Print the sales of November 2026
   raftpool gateway export raftpool.toml 2026-11";
+
+pub(super) const POOL_SET: &str = r#"Examples:
+  # Change a fee, the payout threshold and the payout interval
+  raftpool pool set raftpool.toml pplns_fee 0.9% --reason "lower PPLNS fee"
+  raftpool pool set raftpool.toml payout_threshold "0.5 XEL"
+  raftpool pool set raftpool.toml payout_interval 30m
+
+  # Offer only PPLNS for Monero, without a confirmation prompt
+  raftpool pool set raftpool.toml schemes pplns --coin monero --yes
+
+  # Stop requiring approvals
+  raftpool pool set raftpool.toml payout_approval_above none"#;
 
 pub(super) const POOL_APPLY: &str = r#"Examples:
   # Preview the changes

@@ -1,5 +1,6 @@
 //! `raftpool help`: prints the help of a command, or a manual page embedded from `docs`.
 
+pub(super) mod groups;
 #[cfg(test)]
 mod reference;
 
