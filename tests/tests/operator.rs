@@ -2,6 +2,7 @@
 
 mod branding;
 mod incentives;
+mod settings;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

@@ -5,6 +5,7 @@ mod fees;
 mod forecast;
 mod history;
 mod review;
+mod set;
 mod settings;
 mod wallet;
 
@@ -18,6 +19,7 @@ use crate::coin_option::CoinOption;
 use accounts::{MoveArgs, ReverseArgs};
 use fees::WithdrawArgs;
 use history::ChangesArgs;
+use set::SetArgs;
 use settings::ApplyArgs;
 use wallet::MoveWalletArgs;
 
@@ -32,6 +34,13 @@ use wallet::MoveWalletArgs;
 pub(crate) enum PoolCommand {
     /// Show the current settings in configuration file syntax
     Show(QueryArgs),
+    /// Change one setting
+    ///
+    /// Shows the change and applies it after confirmation. All other settings keep their values,
+    /// even if someone changes them at the same time. If someone changes the same setting, the
+    /// command fails. No configuration file is modified.
+    #[command(after_help = examples::POOL_SET)]
+    Set(SetArgs),
     /// Apply the settings from a configuration file
     ///
     /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
@@ -95,6 +104,7 @@ pub(super) async fn execute(
 ) -> anyhow::Result<ExitCode> {
     match command {
         PoolCommand::Show(args) => settings::show(args, option).await?,
+        PoolCommand::Set(args) => set::execute(args, option).await?,
         PoolCommand::Apply(args) => settings::apply(args, option).await?,
         PoolCommand::History(args) => history::execute(args, option).await?,
         PoolCommand::Accounts(args) => accounts::show(args, option).await?,

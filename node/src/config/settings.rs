@@ -1,10 +1,11 @@
 //! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
-use raftpool_api::dto::settings::Choice;
 use raftpool_api::dto::settings::incentives::canonicalize_addresses;
+use raftpool_api::dto::settings::{AdminSettings, Choice};
 use raftpool_api::input::trimmed;
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::check_settings;
+use toml::de::DeTable;
 
 use super::sections::RawConfig;
 use super::{CoinConfig, ConfigError};
@@ -47,6 +48,35 @@ impl CoinConfig {
         check_settings(&settings, params).map_err(|rejection| invalid(rejection.to_string()))?;
         Ok(settings)
     }
+
+    /// Returns the full keys of the settings that the file sets to another value than `stored`. An
+    /// omitted key is no difference, because it may have been changed on another node.
+    ///
+    /// # Errors
+    /// Fails like [`Self::ledger_settings`].
+    pub fn unapplied_settings(&self, stored: &Settings) -> Result<Vec<String>, ConfigError> {
+        let [own, stored] = [self.ledger_settings()?, stored.clone()].map(AdminSettings::from);
+        let keys = self.written_settings.iter();
+        let different = keys.filter(|key| own.0.get(*key) != stored.0.get(*key));
+        Ok(different.map(|key| self.key(&format!("settings.{key}"))).collect())
+    }
+}
+
+/// Returns the full keys in every `[settings]` table. Call it before a coin's defaults are added.
+pub(super) fn written_keys(document: &DeTable<'_>) -> Vec<String> {
+    fn table<'a, 't>(parent: &'a DeTable<'t>, name: &str) -> Option<&'a DeTable<'t>> {
+        parent.get(name)?.get_ref().as_table()
+    }
+    let coins = table(document, "coins").into_iter().flat_map(DeTable::iter);
+    let coins = coins.filter_map(|(name, sections)| {
+        Some((format!("coins.{}.", name.get_ref()), sections.get_ref().as_table()?))
+    });
+    let mut keys = Vec::new();
+    for (prefix, sections) in coins.chain([(String::new(), document)]) {
+        let written = table(sections, "settings").into_iter().flat_map(DeTable::keys);
+        keys.extend(written.map(|key| format!("{prefix}settings.{}", key.get_ref())));
+    }
+    keys
 }
 
 pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigError> {

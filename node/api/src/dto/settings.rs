@@ -79,6 +79,20 @@ impl AdminSettings {
         serde_json::from_value(known.collect()).unwrap_or_default()
     }
 
+    /// Replaces one setting with a value in the format of the configuration file, normalized as the
+    /// ledger stores it. Keys of newer versions are kept.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this version has no such key, or if the value has the wrong type.
+    pub fn with(mut self, key: &str, value: Value) -> Result<Self, SettingsError> {
+        let section = SettingsSection::deserialize(json!({key: value}));
+        let section = section.map_err(|error| invalid_setting(key, error))?;
+        let mut normalized = Self::from(section.held(String::new(), String::new()));
+        self.0.extend(normalized.0.remove_entry(key));
+        Ok(self)
+    }
+
     /// Fills in omitted keys introduced after 0.1.0 from `current`.
     pub fn with_newer_keys_from(mut self, current: &Self) -> Self {
         for (key, value) in current.0.iter().filter(|(key, _)| is_newer_key(key)) {

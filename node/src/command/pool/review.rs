@@ -1,4 +1,4 @@
-//! The warnings of `raftpool pool apply`.
+//! The warnings of `raftpool pool set` and `raftpool pool apply`.
 
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::dto::audit::ChangeByHand;
@@ -15,14 +15,22 @@ use crate::pool_coin::PoolCoin;
 pub(super) async fn warn(client: &AdminClient, proposed: &AdminSettings) {
     let settings = proposed.clone();
     let request = ReviewRequest { settings };
-    let mut warnings = match client.post(paths::REVIEW_SETTINGS, &request).await {
+    let warnings = match client.post(paths::REVIEW_SETTINGS, &request).await {
         Ok(review) => review.value.warnings,
         Err(error) => vec![format!("cannot check these settings for mistakes: {error}")],
     };
-    match all_changes(client, Some("settings_changed")).await {
-        Ok(changes) => warnings.extend(undone_panel_changes(&changes, proposed, client.coin())),
-        Err(error) => warnings.push(format!("cannot check for admin panel changes: {error}")),
-    }
+    print_warnings(warnings);
+}
+
+/// Warns if the settings from a file would undo a change made in the admin panel.
+pub(super) async fn warn_about_panel_changes(client: &AdminClient, proposed: &AdminSettings) {
+    print_warnings(match all_changes(client, Some("settings_changed")).await {
+        Ok(changes) => undone_panel_changes(&changes, proposed, client.coin()),
+        Err(error) => vec![format!("cannot check for admin panel changes: {error}")],
+    });
+}
+
+fn print_warnings(warnings: Vec<String>) {
     for warning in warnings {
         println!("warning: {}", sanitize(&warning));
     }

@@ -35,7 +35,7 @@ pub(crate) struct ApplyArgs {
 }
 
 /// The options of every command that changes settings.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(super) struct Confirmation {
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
