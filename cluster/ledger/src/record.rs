@@ -64,6 +64,9 @@ pub(crate) fn keys<R>(
     limit: usize,
 ) -> Result<Vec<Key<R>>, StateError> {
     let mut keys = Vec::new();
+    if limit == 0 {
+        return Ok(keys);
+    }
     each_key(state, range, Direction::Ascending, |key| {
         keys.push(Key::from_bytes(key.to_vec()));
         match keys.len() < limit {
@@ -132,4 +135,19 @@ pub(crate) fn text(bytes: &[u8]) -> Result<String, StateError> {
 /// Returns the error for a malformed record or key.
 pub(crate) fn damaged(record: &'static str) -> StateError {
     StateError::Decode { record, source: "unexpected record format".into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::key;
+    use crate::state::MemoryState;
+
+    #[test]
+    fn keys_returns_no_more_than_the_limit() {
+        let mut state = MemoryState::default();
+        state.commit([1, 2].map(|it| (key::block(it).into_bytes(), Some(Vec::new()))).into());
+        let count = |limit| keys(&state, key::blocks_below(None), limit).unwrap().len();
+        assert_eq!([0, 1, 2, 3].map(count), [0, 1, 2, 2]);
+    }
 }

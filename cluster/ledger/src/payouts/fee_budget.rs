@@ -39,7 +39,7 @@ pub(super) fn set_aside(
             remaining -= part;
         }
     }
-    subtract(amount_atomic, remaining, "pool fee budget")?;
+    subtract(0, remaining, "pool fee budget")?;
     Ok(sources)
 }
 
@@ -58,4 +58,21 @@ pub(super) fn close(
         draft.transfer(Account::FeeBudget, source, part - spent)?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::{ApplyError, EntryContext};
+    use crate::state::MemoryState;
+
+    #[test]
+    fn budget_above_the_available_fees_is_a_broken_invariant() {
+        let (state, entry) = (MemoryState::default(), EntryContext { index: 1, term: 1 });
+        let Ok(mut draft) = Draft::new(&state, entry, 0, "test") else { panic!("no coin") };
+        assert!(draft.transfer(Account::Deposits, Account::FeesSolo, 5).is_ok());
+        assert!(set_aside(&mut draft, 3).is_ok());
+        let result = set_aside(&mut draft, 3);
+        assert!(matches!(result, Err(CommandError::Fatal(ApplyError::InvariantBroken { .. }))));
+    }
 }
