@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use raftpool_api::Verifier;
 use raftpool_api::dto::admin::Verified;
 use raftpool_api::dto::archive::{ArchiveSegment, ArchiveStatus, VerifyProgress};
-use raftpool_archive::ArchiveDirectory;
+use raftpool_archive::{ArchiveDirectory, pruning_notice};
 use raftpool_ledger::archive::{Segment, Stage, Table, month_name};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Checkpoint, StateError};
@@ -93,7 +93,12 @@ impl Verifier for NodeVerifier {
             problems: self.problems(&segment, false),
         };
         let segments = all_segments(view)?.into_iter().map(describe).collect();
-        Ok(ArchiveStatus { segments })
+        let mut notices = Vec::new();
+        for coin in view.coins()? {
+            let notice = view.in_coin(coin.params.id, pruning_notice)?;
+            notices.extend(notice.map(|notice| format!("{}: {notice}", coin.name)));
+        }
+        Ok(ArchiveStatus { segments, notices })
     }
 }
 

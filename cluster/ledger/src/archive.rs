@@ -19,9 +19,9 @@ mod view;
 pub use crate::command::{ArchiveFile, SegmentRange};
 pub use crate::version::supported::ARCHIVE_VERSION;
 pub use prune::RECORDS_PER_STEP;
-pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState};
+pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState, ReserveRows};
 pub use statement::DayTotal;
-pub use table::{Column, ColumnKind, ContentHash, Row, Table, Value};
+pub use table::{Column, ColumnKind, ContentHash, Projection, Row, Table, Value};
 pub use view::{ArchiveStep, Segment, Stage, month_name};
 
 use crate::Rejection;
@@ -33,6 +33,11 @@ pub const HISTORY_DAYS_DEFAULT: u32 = 120;
 /// Minimum number of days kept in full detail. The daily run reads 90 days of work from the ledger.
 pub const HISTORY_DAYS_MIN: u32 = 100;
 pub const HISTORY_DAYS_MAX: u32 = 36_500;
+/// Number of days with work for which a coin's first pruning is announced. It also waits this long
+/// after an upgrade, unless the operator has chosen a retention.
+pub const PRUNING_NOTICE_DAYS: u32 = 7;
+/// The command version from which every member reads large row groups page by page.
+pub const PAGED_FILES_VERSION: u32 = 12;
 
 /// Returns the number of days with work that the ledger keeps in full detail, or `None` if it never
 /// prunes.

@@ -5,7 +5,7 @@ pub mod pool;
 
 use std::collections::BTreeSet;
 
-use raftpool_ledger::archive::{Stage, Table, month_name};
+use raftpool_ledger::archive::{PRUNING_NOTICE_DAYS, Projection, Stage, Table, month_name};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::incentives::Forecast;
 use raftpool_ledger::view::LedgerView;
@@ -83,7 +83,10 @@ fn rows_are_sorted_and_stay_the_same_when_old_records_change() {
     let segment = pool.segments().remove(0);
     for table in Table::ALL {
         let written = pool.archive.rows(segment.file(table).unwrap());
-        assert!(!written.is_empty() && written.iter().all(|row| table.matches_schema(row)));
+        assert!(
+            !written.is_empty()
+                && written.iter().all(|row| Projection::from(table).matches_schema(row))
+        );
         assert!(written.is_sorted_by(|a, b| a[..table.key_len()] < b[..table.key_len()]));
         let now = pool.read(|view| view.segment_rows(&segment.range, table, None, ALL));
         assert!(now.unwrap() == written, "{table:?}");
@@ -101,7 +104,7 @@ fn recent_pages_skip_archive_and_errors_name_missing_file() {
         assert_eq!(view.miner_payouts("a", None, 1).unwrap().len(), 1);
         assert_eq!(view.stored_payouts(None, ALL).unwrap().len(), 4);
     });
-    assert_eq!(pool.archive.scans(), 0);
+    assert_eq!(pool.archive.take_rows_read(), 0);
     let file = pool.segments()[0].file(Table::Statements).unwrap().clone();
     let without = LedgerView::new(&pool.ledger.state).statement("idle", None, 9);
     pool.archive.remove(&file);
@@ -150,6 +153,44 @@ fn nothing_is_pruned_before_it_is_stored_and_due() {
     assert!(is_rejected(&mut pool, rewind(FEBRUARY * DAY_MS)));
     pool.ledger.apply_ok(rewind(now_ms));
     assert_eq!(verify(&pool.ledger.state).unwrap(), vec![]);
+}
+
+/// Returns a pool with the default retention whose first month is overdue when it is upgraded.
+fn upgraded_pool() -> Pool {
+    let mut pool = Pool::finalized(CoinId::DEFAULT, 9);
+    (0..20).for_each(|_| pool.mine_next_day());
+    assert_eq!(pool.read(|view| view.days_until_first_pruning().unwrap()), None);
+    pool.ledger.apply_ok(raftpool_ledger::testing::finalize_version(1));
+    assert!(pool.read(|view| view.next_segment().unwrap()).is_some());
+    pool
+}
+
+#[test]
+fn first_pruning_after_an_upgrade_counts_down_a_week_with_work() {
+    let mut pool = upgraded_pool();
+    let days_left = |pool: &Pool| pool.read(|view| view.days_until_first_pruning().unwrap());
+    // The day of the upgrade does not count.
+    for days in [PRUNING_NOTICE_DAYS].into_iter().chain((1..=PRUNING_NOTICE_DAYS).rev()) {
+        assert_eq!((days_left(&pool), pool.next()), (Some(days), None));
+        pool.mine_next_day();
+    }
+    assert_eq!(days_left(&pool), Some(0));
+    pool.catch_up();
+    assert_eq!((days_left(&pool), pool.segments()[0].stage), (None, Stage::Pruned));
+}
+
+#[test]
+fn retention_chosen_after_an_upgrade_decides_the_first_pruning() {
+    let mut pool = upgraded_pool();
+    let forever = Settings { history_forever: true, ..retention_settings(0) };
+    pool.ledger.apply_ok(change_settings(forever));
+    (0..=PRUNING_NOTICE_DAYS).for_each(|_| pool.mine_next_day());
+    assert_eq!(pool.read(|view| view.days_until_first_pruning().unwrap()), None);
+    assert_eq!(pool.next(), None);
+
+    let mut pool = upgraded_pool();
+    pool.ledger.apply_ok(change_settings(retention_settings(120)));
+    assert!(pool.next().is_some());
 }
 
 #[test]

@@ -62,6 +62,15 @@ impl StateStore {
         self.core.snapshots.receive(manifest)
     }
 
+    /// Compacts the state, so that a benchmark can compare sizes. Blocks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed.
+    pub fn compact(&self) -> Result<(), StoreError> {
+        self.core.database().map(|database| database.compact_ledger())
+    }
+
     pub(crate) fn core(&self) -> &StateCore {
         &self.core
     }

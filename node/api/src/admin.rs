@@ -71,7 +71,8 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
-    connection_age_max: Duration::from_secs(300),
+    // An export or a full verification of a large pool takes hours.
+    connection_age_max: Duration::from_secs(2 * 86_400),
 };
 
 /// A running admin socket. Dropping it stops the server immediately and removes the socket file.

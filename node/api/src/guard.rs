@@ -2,6 +2,7 @@
 //! CORS and security headers, and metrics.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -24,7 +25,7 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     (
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
         HeaderValue::from_static(
-            "x-raftpool-index, etag, retry-after, ratelimit, ratelimit-policy",
+            "x-raftpool-index, etag, retry-after, ratelimit, ratelimit-policy, link",
         ),
     ),
     (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
@@ -36,6 +37,10 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
         HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'"),
     ),
 ];
+
+/// A yearly statement reads a line for every block of the year. Downloads have their own few
+/// permits, so a slow one delays no page.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
     if let Some(account_service) = &app.account_service {
@@ -86,9 +91,14 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
 
 async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
     let is_mutation = !matches!(*request.method(), Method::GET | Method::HEAD);
-    let timeout = match is_mutation && accounts::is_account_path(request.uri().path()) {
-        true => app.request_timeout.max(accounts::CHANGE_TIMEOUT),
-        false => app.request_timeout,
+    let path = request.uri().path();
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    let timeout = if is_mutation && accounts::is_account_path(path) {
+        app.request_timeout.max(accounts::CHANGE_TIMEOUT)
+    } else if route.ends_with(".csv") {
+        app.request_timeout.max(DOWNLOAD_TIMEOUT)
+    } else {
+        app.request_timeout
     };
     match tokio::time::timeout(timeout, next.run(request)).await {
         Ok(response) => response,

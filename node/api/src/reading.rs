@@ -2,18 +2,20 @@
 //!
 //! Each read needs a permit, and each lane has its own permits, so that slow public queries cannot
 //! keep an owner from signing in. A read is cancelled with its request: once the caller stops
-//! waiting, the next ledger access fails.
+//! waiting, the next ledger access fails. A public read also has a budget of archive rows.
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
-use raftpool_ledger::archive::Archive;
+use raftpool_ledger::archive::{
+    Archive, ArchiveError, ArchiveFile, Projection, ReserveRows, Row, Value,
+};
 use raftpool_ledger::cluster::{BoxStream, ClusterEvent, ReadError};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Direction, ScanVisitor};
@@ -30,6 +32,11 @@ use crate::problem::{self, INDEX_HEADER, Problem};
 /// How long a request waits for a permit before it fails as busy.
 const PERMIT_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// Maximum number of archive rows that one public read decodes.
+pub(crate) const ARCHIVE_ROWS_MAX: usize = 500_000;
+/// The same for a download or an account, which cover years of history.
+pub(crate) const DOWNLOAD_ARCHIVE_ROWS_MAX: usize = 4_000_000;
+
 /// Reads the ledger for handlers.
 ///
 /// Reads access the disk, so they run on blocking threads. Their concurrency is limited, so that
@@ -39,6 +46,7 @@ pub(crate) struct Reader {
     cluster: Arc<dyn Cluster>,
     permits: Arc<Semaphore>,
     min_index_timeout: Duration,
+    archive_rows_max: usize,
 }
 
 /// A value, with the log index and ledger time at which it was read.
@@ -115,7 +123,13 @@ impl Reader {
         reads_max: usize,
         min_index_timeout: Duration,
     ) -> Self {
-        Self { cluster, permits: Arc::new(Semaphore::new(reads_max)), min_index_timeout }
+        let permits = Arc::new(Semaphore::new(reads_max));
+        Self { cluster, permits, min_index_timeout, archive_rows_max: usize::MAX }
+    }
+
+    /// Limits the number of archive rows that each read decodes.
+    pub(crate) fn with_archive_budget(self, archive_rows_max: usize) -> Self {
+        Self { archive_rows_max, ..self }
     }
 
     /// Returns a reader of the same ledger with its own permits.
@@ -139,11 +153,15 @@ impl Reader {
         }
         let cluster = Arc::clone(&self.cluster);
         // Dropped with this future, whether it ends by a timeout or a client disconnect.
-        let cancel_guard = CancelOnDrop::default();
-        let is_cancelled = Arc::clone(&cancel_guard.is_cancelled);
-        let result = self.run(move || read_cancellable(&*cluster, &is_cancelled, query));
-        let result = result.await?;
+        let cancel_guard = CancelOnDrop(Arc::new(Budget::new(self.archive_rows_max)));
+        let budget = Arc::clone(&cancel_guard.0);
+        let result = self.run(move || read_within(&*cluster, &budget, query)).await?;
         result.map_err(|error| {
+            if cancel_guard.0.is_exceeded() {
+                let detail = "the request covers too much archived history; request fewer items \
+                              or a shorter period";
+                return Problem::new(problem::TOO_SLOW, detail);
+            }
             tracing::error!(
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for an API request"
@@ -216,44 +234,81 @@ impl Reader {
     }
 }
 
-/// Cancels a read when dropped.
-#[derive(Default)]
-struct CancelOnDrop {
-    is_cancelled: Arc<AtomicBool>,
+/// What one read may still do.
+struct Budget {
+    is_cancelled: AtomicBool,
+    archive_rows: AtomicUsize,
+    archive_rows_max: usize,
 }
 
-impl Drop for CancelOnDrop {
-    fn drop(&mut self) {
-        self.is_cancelled.store(true, Ordering::Relaxed);
+impl Budget {
+    fn new(archive_rows_max: usize) -> Self {
+        Self { is_cancelled: false.into(), archive_rows: 0.into(), archive_rows_max }
     }
-}
 
-/// A state whose reads fail once the request is cancelled.
-struct CancellableState<'a> {
-    state: &'a dyn StateRead,
-    is_cancelled: &'a AtomicBool,
-}
+    fn is_exceeded(&self) -> bool {
+        self.archive_rows.load(Ordering::Relaxed) > self.archive_rows_max
+    }
 
-impl CancellableState<'_> {
     fn check(&self) -> Result<(), StateError> {
-        match self.is_cancelled.load(Ordering::Relaxed) {
+        match self.is_cancelled.load(Ordering::Relaxed) || self.is_exceeded() {
             true => Err(StateError::Read("the request was cancelled".into())),
             false => Ok(()),
         }
     }
 }
 
-impl StateRead for CancellableState<'_> {
+/// Cancels a read when dropped.
+struct CancelOnDrop(Arc<Budget>);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.is_cancelled.store(true, Ordering::Relaxed);
+    }
+}
+
+/// An archive whose scans are charged to a budget.
+struct BudgetedArchive<'a> {
+    archive: &'a dyn Archive,
+    budget: &'a Budget,
+}
+
+impl Archive for BudgetedArchive<'_> {
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        projection: Projection,
+        start: &[Value],
+        reserve: ReserveRows<'_>,
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError> {
+        let charge = |rows| {
+            self.budget.archive_rows.fetch_add(rows, Ordering::Relaxed);
+            self.budget.check()?;
+            reserve(rows)
+        };
+        self.archive.scan(file, projection, start, &charge, visit)
+    }
+}
+
+/// A state whose reads fail once the request is cancelled or has exceeded its budget.
+struct BudgetedState<'a> {
+    state: &'a dyn StateRead,
+    archive: Option<BudgetedArchive<'a>>,
+    budget: &'a Budget,
+}
+
+impl StateRead for BudgetedState<'_> {
     fn coin(&self) -> CoinId {
         self.state.coin()
     }
 
     fn archive(&self) -> Option<&dyn Archive> {
-        self.state.archive()
+        self.archive.as_ref().map(|archive| archive as &dyn Archive)
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
-        self.check()?;
+        self.budget.check()?;
         self.state.get(key)
     }
 
@@ -264,15 +319,12 @@ impl StateRead for CancellableState<'_> {
         direction: Direction,
         visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
-        self.check()?;
-        self.state.scan(start, end, direction, &mut |key, value| match self
-            .is_cancelled
-            .load(Ordering::Relaxed)
-        {
-            true => ControlFlow::Break(()),
-            false => visit(key, value),
+        self.budget.check()?;
+        self.state.scan(start, end, direction, &mut |key, value| match self.budget.check() {
+            Ok(()) => visit(key, value),
+            Err(_) => ControlFlow::Break(()),
         })?;
-        self.check()
+        self.budget.check()
     }
 }
 
@@ -281,20 +333,21 @@ pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
-    read_cancellable(cluster, &AtomicBool::new(false), query)
+    read_within(cluster, &Budget::new(usize::MAX), query)
 }
 
-fn read_cancellable<T: Send>(
+fn read_within<T: Send>(
     cluster: &dyn Cluster,
-    is_cancelled: &AtomicBool,
+    budget: &Budget,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
     let mut query = Some(query);
     let mut result = None;
     let index = cluster.read(&mut |state| {
         if let Some(query) = query.take() {
-            let cancellable = CancellableState { state, is_cancelled };
-            let view = LedgerView::new(&cancellable);
+            let archive = state.archive().map(|archive| BudgetedArchive { archive, budget });
+            let budgeted = BudgetedState { state, archive, budget };
+            let view = LedgerView::new(&budgeted);
             result = Some((view.time_ms()?, query(&view)?));
         }
         Ok(())
@@ -306,9 +359,25 @@ fn read_cancellable<T: Send>(
 
 #[cfg(test)]
 mod tests {
+    use raftpool_ledger::archive::ArchivedCluster;
     use raftpool_ledger::testing::MemoryCluster;
+    use raftpool_ledger::view::JournalQuery;
 
     use super::*;
+    use crate::weights::tests::pruned_pool;
+
+    #[tokio::test]
+    async fn read_stops_at_its_budget_of_archive_rows() {
+        let (cluster, archive) = pruned_pool();
+        let cluster = ArchivedCluster::wrap(Arc::new(cluster), archive.clone());
+        let reader = Reader::new(cluster, 1, Duration::ZERO).with_archive_budget(50);
+        let journal =
+            |limit| reader.read(None, move |view| view.journal(JournalQuery::After(None), limit));
+        let problem = journal(51).await.unwrap_err();
+        assert!(format!("{problem:?}").contains("too_slow"), "{problem:?}");
+        assert_eq!(archive.take_rows_read(), 50);
+        assert_eq!(journal(50).await.unwrap().value.len(), 50);
+    }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn cancelled_read_stops_and_releases_its_permit() {

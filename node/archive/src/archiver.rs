@@ -12,10 +12,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::archive::PRUNING_NOTICE_DAYS;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster};
+use raftpool_ledger::{Clock, Cluster, StateError};
 use raftpool_storage::Storage;
 use tokio::time::Instant;
 
@@ -77,6 +78,24 @@ pub struct Report {
     pub under_replicated: Vec<String>,
     /// The error that is stalling archiving, if any.
     pub stalled: Option<String>,
+    /// See [`pruning_notice`].
+    pub notice: Option<String>,
+}
+
+/// Returns the announcement of a coin's first pruning during the days before it.
+///
+/// # Errors
+///
+/// Fails if the ledger cannot be read.
+pub fn pruning_notice(view: &LedgerView<'_>) -> Result<Option<String>, StateError> {
+    let days = view.days_until_first_pruning()?;
+    Ok(days.filter(|days| (1..=PRUNING_NOTICE_DAYS).contains(days)).map(|days| {
+        format!(
+            "old history starts moving from the ledger to the archive in {days} day{} with work; \
+             to keep more of it in the ledger, set `history_days` or `history_forever` before then",
+            if days == 1 { "" } else { "s" }
+        )
+    }))
 }
 
 /// Keeps one coin's files intact on this node. On the leader, also archives and prunes segments.
@@ -130,14 +149,15 @@ impl Archiver {
         let cluster = self.deps.cluster.clone();
         // Without a quorum, a leader still repairs its own files.
         let is_leader = cluster.leadership().is_leader() && cluster.linearize().await.is_ok();
-        let (segments, step) = blocking(move || {
+        let (segments, step, notice) = blocking(move || {
             Ok(read(&*cluster, |state| {
                 let view = LedgerView::new(state);
                 let step = if is_leader { view.archive_step()? } else { None };
-                Ok((view.segments()?, step))
+                Ok((view.segments()?, step, pruning_notice(&view)?))
             })?)
         })
         .await?;
+        report.notice = notice;
         let files = segments.iter().flat_map(|segment| &segment.files);
         report.size_bytes = files.map(|file| file.size_bytes).sum();
         let held = self.maintain_files(&segments, report).await?;

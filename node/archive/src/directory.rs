@@ -11,7 +11,9 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
-use raftpool_ledger::archive::{Archive, ArchiveError, ContentHash, Row, Table, Value};
+use raftpool_ledger::archive::{
+    Archive, ArchiveError, ContentHash, Projection, ReserveRows, Row, Table, Value,
+};
 use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::is_key;
 
@@ -34,7 +36,7 @@ pub struct ArchiveDirectory {
     hashes: Mutex<BTreeMap<String, (Stamp, [u8; 32])>>,
     /// Both caches are keyed by the file's hash.
     footers: Cache<Vec<u8>, Footer>,
-    groups: Cache<(Vec<u8>, usize), Vec<Row>>,
+    slices: Cache<(Vec<u8>, usize, Projection), Vec<Row>>,
 }
 
 /// A file's inode, size and modification time, used to detect replacement or modification.
@@ -51,7 +53,7 @@ impl ArchiveDirectory {
             root: root.into(),
             hashes: Mutex::default(),
             footers: Cache::new(FOOTER_CACHE_BYTES),
-            groups: Cache::new(ROW_CACHE_BYTES),
+            slices: Cache::new(ROW_CACHE_BYTES),
         }
     }
 
@@ -79,8 +81,8 @@ impl ArchiveDirectory {
         let (opened, _) = self.open(file)?;
         let decoded = Footer::read(&opened, table).and_then(|footer| {
             let mut content = ContentHash::new(table);
-            for group in footer.groups_from(0) {
-                for row in footer.rows(&opened, group)? {
+            for slice in footer.slices_from(0) {
+                for row in footer.rows(&opened, slice, table.into())? {
                     content.add(&row);
                 }
             }
@@ -178,13 +180,14 @@ impl ArchiveDirectory {
     fn visit_rows(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiverError> {
         let opened = self.open_verified(file)?;
         let footer = self.footers.get_or_load(file.hash.clone(), || {
-            let footer = Footer::read(&opened, table)?;
+            let footer = Footer::read(&opened, projection.table())?;
             let size_bytes = footer.memory_bytes();
             Ok::<_, ArchiverError>((footer, size_bytes))
         })?;
@@ -192,9 +195,10 @@ impl ArchiveDirectory {
             Some(Value::Unsigned(key)) => *key,
             _ => 0,
         };
-        for group in footer.groups_from(key) {
-            let rows = self.groups.get_or_load((file.hash.clone(), group), || {
-                let rows = footer.rows(&opened, group)?;
+        for slice in footer.slices_from(key) {
+            let rows = self.slices.get_or_load((file.hash.clone(), slice, projection), || {
+                reserve(footer.row_count(slice)).map_err(ArchiverError::Aborted)?;
+                let rows = footer.rows(&opened, slice, projection)?;
                 let size_bytes = memory_bytes(&rows);
                 Ok::<_, ArchiverError>((rows, size_bytes))
             })?;
@@ -211,11 +215,12 @@ impl Archive for ArchiveDirectory {
     fn scan(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError> {
-        let visited = self.visit_rows(file, table, start, visit);
+        let visited = self.visit_rows(file, projection, start, reserve, visit);
         if let Err(ArchiverError::Format(_)) = visited {
             // The file may be silently corrupted. Rehashing records that, which triggers its
             // replacement.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use parquet::errors::ParquetError;
 use raftpool_ledger::Rejection;
+use raftpool_ledger::archive::ArchiveError;
 use raftpool_ledger::cluster::{ProposeError, ReadError};
 use raftpool_storage::StorageError;
 
@@ -48,6 +49,9 @@ pub enum ArchiverError {
         copies: usize,
         voters: usize,
     },
+    /// The caller of a scan did not allow it to decode more rows.
+    #[error(transparent)]
+    Aborted(ArchiveError),
     /// A background task panicked or was cancelled.
     #[error("the operation was interrupted")]
     Interrupted,

@@ -10,26 +10,25 @@
 //!
 //! Parquet has no 128-bit integer, and DuckDB reads a decimal of more than 38 digits as a float. A
 //! larger value is therefore an error, never rounded; it would take 5 * 10^18 blocks' worth of work.
+//!
+//! Both [`Layout`]s store the same columns and rows, so a query or a content hash does not depend on
+//! the layout. The encodings are limited to those that DuckDB reads.
 
 mod read;
 mod write;
 
 use std::sync::Arc;
 
-use parquet::basic::{Compression, LogicalType, Repetition, Type as Physical, ZstdLevel};
+use parquet::basic::{LogicalType, Repetition, Type as Physical};
 use parquet::errors::{ParquetError, Result};
 use parquet::schema::types::{Type, TypePtr};
 use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
 
 pub(crate) use read::Footer;
-pub(crate) use write::TableWriter;
+pub(crate) use write::{Layout, TableWriter};
 
 const WIDE_DIGITS: u32 = 38;
 const WIDE_BYTES: i32 = 16;
-
-fn compression() -> Compression {
-    Compression::ZSTD(ZstdLevel::default())
-}
 
 fn schema(table: Table) -> Result<TypePtr> {
     let fields = table.columns().iter().map(field).collect::<Result<_>>()?;

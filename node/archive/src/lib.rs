@@ -27,7 +27,7 @@ mod format;
 mod peers;
 mod segment;
 
-pub use archiver::{Archiver, ArchiverDeps, Report, Step, StepHook};
+pub use archiver::{Archiver, ArchiverDeps, Report, Step, StepHook, pruning_notice};
 pub use directory::ArchiveDirectory;
 pub use error::ArchiverError;
 pub use peers::{Holdings, Members, Peers};

@@ -4,14 +4,14 @@
 use std::fs::File;
 
 use raftpool_ledger::Cluster;
-use raftpool_ledger::archive::{ContentHash, Row, Segment, Table, month_name};
+use raftpool_ledger::archive::{ContentHash, PAGED_FILES_VERSION, Row, Segment, Table, month_name};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::{ArchiveFile, SegmentRange};
 use raftpool_ledger::view::LedgerView;
 
 use crate::directory::{ArchiveDirectory, has_content, hash_of};
 use crate::error::ArchiverError;
-use crate::format::TableWriter;
+use crate::format::{Layout, TableWriter};
 
 /// Rows per read. Keeps each read's state snapshot short-lived.
 const PAGE_ROWS: usize = 4_096;
@@ -32,17 +32,23 @@ pub(crate) fn write_table(
 ) -> Result<ArchiveFile, ArchiverError> {
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
-    write_rows(directory, &stem, table, |sink| each_row(cluster, range, table, sink))
+    let finalized = read(cluster, |state| LedgerView::new(state).finalized_version())?;
+    let layout = match finalized.version < PAGED_FILES_VERSION {
+        true => Layout::Grouped,
+        false => Layout::Paged,
+    };
+    write_rows(directory, &stem, (table, layout), |sink| each_row(cluster, range, table, sink))
 }
 
 pub(crate) fn write_rows(
     directory: &ArchiveDirectory,
     stem: &str,
-    table: Table,
+    (table, layout): (Table, Layout),
     produce: impl FnOnce(RowSink<'_>) -> Result<(), ArchiverError>,
 ) -> Result<ArchiveFile, ArchiverError> {
     let (out, partial) = directory.create_partial(stem)?;
-    let (mut writer, mut content) = (TableWriter::new(table, out)?, ContentHash::new(table));
+    let (mut writer, mut content) =
+        (TableWriter::new(table, layout, out)?, ContentHash::new(table));
     produce(&mut |row: Row| {
         content.add(&row);
         Ok(writer.add(row)?)

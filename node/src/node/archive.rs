@@ -159,6 +159,9 @@ impl NodeArchive {
         if let (None, Some(error)) = (&before.stalled, &report.stalled) {
             tracing::warn!(coin, error, "archiving keeps failing, so pruning is delayed");
         }
+        if let Some(notice) = report.notice.as_ref().filter(|_| report.notice != before.notice) {
+            tracing::warn!(coin, notice, "the first pruning is approaching");
+        }
         let total = |of: fn(&Report) -> u64| reports.values().map(of).sum::<u64>().cast_signed();
         self.size_bytes.set(total(|it| it.size_bytes));
         self.unusable_files.set(total(|it| it.unusable_files.len() as u64));

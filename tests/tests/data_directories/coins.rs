@@ -102,6 +102,9 @@ async fn exports_replay_and_need_the_archive_to_be_reproduced() -> Result<()> {
             ensure_contains(&error, &format!("{coin}/"))?;
             ensure_contains(&error, ".parquet")?;
         }
+        serve(&node).await?;
+        let error = node.cli_error(&["ledger", "export"], &[])?;
+        ensure_contains(&error, "cannot complete the export: archive file xelis/")?;
     }
     Ok(())
 }

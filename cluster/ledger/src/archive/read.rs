@@ -11,7 +11,7 @@ use raftpool_proto::ledger::{self as row, EntryKind, PrunePhase};
 
 use super::rows::{self, Cells, entry_id_at, kind_number, number_at};
 use super::table::Value::{Text, Unsigned};
-use super::table::{Row, Table, Value};
+use super::table::{Projection, Row, Table, Value};
 use super::view::Segment;
 use crate::blocks::weights::Weight;
 use crate::command::{Payee, SegmentRange};
@@ -22,6 +22,9 @@ use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 use crate::view::{JournalEntryId, SPANS_MAX, SeriesQuery, Span};
 use crate::{StateError, key};
+
+/// Number of unwanted entries after which seeking is cheaper than scanning on.
+const ENTRIES_SKIPPED_MAX: usize = 64;
 
 impl LedgerView<'_> {
     /// Returns the range of the newest segment that is read from the archive, or all zeros if there
@@ -36,11 +39,12 @@ impl LedgerView<'_> {
     pub(super) fn scan_archive(
         &self,
         segment: &Segment,
-        table: Table,
+        projection: impl Into<Projection>,
         (start, fixed): (&[Value], usize),
         mut visit: impl FnMut(Row) -> Result<ControlFlow<()>>,
     ) -> Result<bool> {
-        let file = segment.file(table).ok_or_else(|| damaged("segment"))?;
+        let projection = projection.into();
+        let file = segment.file(projection.table()).ok_or_else(|| damaged("segment"))?;
         if file.rows == 0 {
             return Ok(false);
         }
@@ -50,8 +54,8 @@ impl LedgerView<'_> {
             return Err(failed("this reader has no access to the archive".into()));
         };
         let mut result = Ok(Continue(()));
-        let scanned = archive.scan(file, table, start, &mut |row| {
-            if !table.matches_schema(&row) {
+        let scanned = archive.scan(file, projection, start, &|_| Ok(()), &mut |row| {
+            if !projection.matches_schema(&row) {
                 result = Err(failed("a row has unexpected columns".into()));
             } else if row.get(..fixed) != start.get(..fixed) {
                 return Break(());
@@ -68,13 +72,13 @@ impl LedgerView<'_> {
     fn archived_rows(
         &self,
         segment: &Segment,
-        table: Table,
+        projection: impl Into<Projection>,
         start: (&[Value], usize),
         limit: usize,
     ) -> Result<Vec<Row>> {
         let mut found = Vec::new();
         if limit > 0 {
-            self.scan_archive(segment, table, start, |row| {
+            self.scan_archive(segment, projection, start, |row| {
                 found.push(row);
                 Ok(flow(found.len() < limit))
             })?;
@@ -157,15 +161,10 @@ impl LedgerView<'_> {
         };
         for segment in segments {
             let indexes = segment.range.first_index..segment.range.end_index;
-            let mut wanted = old.keys().map(|it| it.0).filter(|it| indexes.contains(it));
-            let Some(first) = wanted.next() else { continue };
-            let last = wanted.next_back().unwrap_or(first);
-            self.scan_archive(&segment, Table::Entries, (&[Unsigned(first)], 0), |row| {
-                let id = entry_id_at(&row, 0)?;
-                if let Some(found) = old.get_mut(&id) {
-                    *found = Some(rows::read_entry(row)?);
-                }
-                Ok(flow(id.0 <= last))
+            let wanted = Vec::from_iter(old.keys().copied().filter(|it| indexes.contains(&it.0)));
+            self.each_archived_entry(&segment, Table::Entries.into(), &wanted, |position, row| {
+                old.insert(wanted[position], Some(rows::read_entry(row)?));
+                Ok(())
             })?;
         }
         let entry = |id: &JournalEntryId| -> Result<row::JournalEntry> {
@@ -176,6 +175,34 @@ impl LedgerView<'_> {
             entry.ok_or_else(|| damaged("entry"))
         };
         ids.iter().map(entry).collect()
+    }
+
+    /// Visits the rows of a segment's entries with the sorted, distinct `ids`, each with its position
+    /// in `ids`.
+    pub(super) fn each_archived_entry(
+        &self,
+        segment: &Segment,
+        projection: Projection,
+        ids: &[JournalEntryId],
+        mut visit: impl FnMut(usize, Row) -> Result<()>,
+    ) -> Result<()> {
+        let mut position = 0;
+        while let Some((index, kind)) = ids.get(position) {
+            let (first, mut skipped) = (position, 0);
+            let start = [*index, kind_number(*kind)].map(Unsigned);
+            self.scan_archive(segment, projection, (&start, 0), |row| {
+                skipped += 1;
+                if ids.get(position) == Some(&entry_id_at(&row, 0)?) {
+                    visit(position, row)?;
+                    (position, skipped) = (position + 1, 0);
+                }
+                Ok(flow(position < ids.len() && skipped < ENTRIES_SKIPPED_MAX))
+            })?;
+            if position == first {
+                return Err(damaged("entry"));
+            }
+        }
+        Ok(())
     }
 
     /// Returns the lines of an entry with their miner numbers, starting after miner number `after`.
@@ -195,7 +222,8 @@ impl LedgerView<'_> {
         let segment = segments.find(|segment| index < segment.range.end_index);
         let segment = segment.ok_or_else(|| damaged("segment"))?;
         let start = [index, kind_number(kind), after.saturating_add(1)].map(Unsigned);
-        let found = self.archived_rows(&segment, Table::Lines, (&start, 2), limit)?;
+        let lines = Projection::without_address(Table::Lines);
+        let found = self.archived_rows(&segment, lines, (&start, 2), limit)?;
         let line = |row: Row| (number_at(&row, 2), rows::read_line(row));
         Ok(found.into_iter().map(line).collect())
     }
@@ -208,9 +236,8 @@ impl LedgerView<'_> {
         }
         for segment in self.archived_segments()? {
             if first.is_none() && day < segment.range.end_day {
-                self.scan_archive(&segment, Table::Entries, (&[], 0), |row| {
-                    let entry = rows::read_entry(row)?;
-                    first = (entry.time_ms >= time_ms).then_some(entry.index);
+                self.scan_archive(&segment, entry_times(), (&[], 0), |row| {
+                    first = (number_at(&row, 2) >= time_ms).then_some(number_at(&row, 0));
                     Ok(flow(first.is_none()))
                 })?;
             }
@@ -227,8 +254,9 @@ impl LedgerView<'_> {
     ) -> Result<Vec<Weight>> {
         let segment = self.archived_segment(block.weights_segment)?;
         let start = [block.number, first].map(Unsigned);
-        let found = self.archived_rows(&segment, Table::Weights, (&start, 1), limit)?;
-        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 3).wide());
+        let weights = Projection::without_address(Table::Weights);
+        let found = self.archived_rows(&segment, weights, (&start, 1), limit)?;
+        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 2).wide());
         Ok(found.into_iter().map(weight).collect())
     }
 
@@ -330,6 +358,11 @@ impl LedgerView<'_> {
         found.truncate(limit);
         Ok(found)
     }
+}
+
+/// The key and start time of journal entries.
+pub(super) fn entry_times() -> Projection {
+    Projection::new(Table::Entries, |name| name == "time_ms")
 }
 
 pub(super) fn flow(continues: bool) -> ControlFlow<()> {

@@ -136,8 +136,9 @@ pub(super) fn line_row(key: [u64; 3], miner: String, line: &row::JournalLine) ->
     Ok(row)
 }
 
+/// Reads a row of the lines or statements table that was scanned without its address.
 pub(super) fn read_line(row: Row) -> row::JournalLine {
-    let mut cells = Cells::after(row, 4);
+    let mut cells = Cells::after(row, 3);
     row::JournalLine {
         shares: cells.unsigned(),
         score: encode_u128(cells.wide()),

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::table::{Row, Table, Value};
+use super::table::{Projection, Row, Value};
 use crate::cluster::{
     BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
 };
@@ -16,6 +16,9 @@ use crate::{Cluster, StateError, StateRead};
 /// An error from reading an archive file.
 pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
 
+/// Called with a number of rows before they are decoded. An error ends the scan.
+pub type ReserveRows<'a> = &'a dyn Fn(usize) -> Result<(), ArchiveError>;
+
 /// Read access to the archive files of all coins.
 pub trait Archive: Send + Sync {
     /// Visits the rows of a file in order until `visit` breaks, starting at the first row whose
@@ -24,12 +27,13 @@ pub trait Archive: Send + Sync {
     ///
     /// # Errors
     ///
-    /// Fails if the file is missing or does not match its hash.
+    /// Fails if the file is missing or does not match its hash, or if `reserve` fails.
     fn scan(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError>;
 }

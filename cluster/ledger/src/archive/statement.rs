@@ -5,10 +5,10 @@ use std::ops::{ControlFlow, Range};
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
-use super::read::flow;
-use super::rows::{entry_id_at, read_line};
-use super::table::Table;
+use super::read::{entry_times, flow};
+use super::rows::{entry_id_at, number_at, read_line};
 use super::table::Value::Unsigned;
+use super::table::{Projection, Row, Table};
 use super::view::Segment;
 use crate::command::Account;
 use crate::incentives::{day_of, start_ms};
@@ -54,31 +54,67 @@ impl LedgerView<'_> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(days);
         };
-        let mut add = |entry: &row::JournalEntry, line: &row::JournalLine| {
-            if (since_ms..before_ms).contains(&entry.time_ms) {
-                let id = (day_of(entry.time_ms), entry.kind());
-                days.entry(id).or_default().add(line);
-            }
-        };
         for segment in self.segments_of(miner.number, |it| it.lines)? {
             let range = segment.range;
             if start_ms(range.first_day) < before_ms && since_ms < start_ms(range.end_day) {
-                let lines = self.newest_lines(&segment, miner.number, u64::MAX, usize::MAX)?;
-                let ids = Vec::from_iter(lines.iter().map(|(id, _)| *id));
-                for (entry, (_, line)) in self.entries_at(&ids)?.iter().zip(&lines) {
-                    add(entry, line);
-                }
+                let mut lines = self.newest_lines(&segment, miner.number, u64::MAX, usize::MAX)?;
+                let ids = Vec::from_iter(lines.iter().rev().map(|(id, _)| *id));
+                self.each_archived_entry(&segment, entry_times(), &ids, |_, entry| {
+                    let ((_, kind), line) = lines.pop_back().ok_or_else(|| damaged("entry"))?;
+                    let time_ms = number_at(&entry, 2);
+                    if (since_ms..before_ms).contains(&time_ms) {
+                        days.entry((day_of(time_ms), kind)).or_default().add(&line);
+                    }
+                    Ok(())
+                })?;
             }
         }
-        let since_ms = since_ms.max(start_ms(self.boundary()?.end_day));
-        let first = self.first_entry_since(since_ms)?.unwrap_or(u64::MAX);
-        self.each_stored_line(miner.number, first..u64::MAX, |(index, kind), line| {
-            let entry = self.load(key::journal_entry(index, kind))?;
-            let entry = entry.ok_or_else(|| damaged("entry"))?;
-            add(&entry, &line);
-            Ok(flow(entry.time_ms < before_ms))
+        // Entries are ordered by time, so only the first line of each day needs its entry.
+        let archived_ms = start_ms(self.boundary()?.end_day);
+        let index_at = |time_ms: u64| -> Result<u64> {
+            Ok(self.first_entry_since(time_ms.max(archived_ms))?.unwrap_or(u64::MAX))
+        };
+        let (indexes, mut day, mut day_end) = (index_at(since_ms)?..index_at(before_ms)?, 0, 0);
+        self.each_stored_line(miner.number, indexes, |(index, kind), line| {
+            if index >= day_end {
+                let entry = self.load(key::journal_entry(index, kind))?;
+                day = day_of(entry.ok_or_else(|| damaged("entry"))?.time_ms);
+                day_end = index_at(start_ms(day + 1))?;
+            }
+            days.entry((day, kind)).or_default().add(&line);
+            Ok(ControlFlow::Continue(()))
         })?;
         Ok(days)
+    }
+
+    /// Visits a miner's lines in a range of log indexes, oldest first. `visit` must not read the
+    /// archive.
+    pub(crate) fn each_line(
+        &self,
+        miner: u64,
+        indexes: Range<u64>,
+        mut visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
+    ) -> Result<()> {
+        let end_index = self.boundary()?.end_index;
+        let segments = match indexes.start < end_index {
+            true => self.segments_of(miner, |it| it.lines)?,
+            false => Vec::new(),
+        };
+        let start = [miner, indexes.start].map(Unsigned);
+        for segment in segments.iter().rev() {
+            let read = |row: Row| match entry_id_at(&row, 1)? {
+                id if id.0 < indexes.end => visit(id, read_line(row)),
+                _ => Ok(ControlFlow::Break(())),
+            };
+            let range = segment.range;
+            if range.first_index < indexes.end
+                && indexes.start < range.end_index
+                && self.scan_archive(segment, statements(), (&start, 1), read)?
+            {
+                return Ok(());
+            }
+        }
+        self.each_stored_line(miner, indexes.start.max(end_index)..indexes.end, visit)
     }
 
     /// Returns a miner's newest lines below log index `before`, newest first.
@@ -150,7 +186,7 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<VecDeque<Line>> {
         let (mut lines, start) = (VecDeque::new(), [Unsigned(miner)]);
-        self.scan_archive(segment, Table::Statements, (&start, 1), |row| {
+        self.scan_archive(segment, statements(), (&start, 1), |row| {
             let id = entry_id_at(&row, 1)?;
             if id.0 < before {
                 lines.push_front((id, read_line(row)));
@@ -160,4 +196,8 @@ impl LedgerView<'_> {
         })?;
         Ok(lines)
     }
+}
+
+fn statements() -> Projection {
+    Projection::without_address(Table::Statements)
 }

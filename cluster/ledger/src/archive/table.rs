@@ -162,11 +162,6 @@ impl Table {
         self.definition().2
     }
 
-    pub fn matches_schema(self, row: &[Value]) -> bool {
-        let kinds = self.columns().iter().map(|column| column.kind);
-        kinds.eq(row.iter().map(Value::kind))
-    }
-
     fn definition(self) -> (&'static str, &'static [Column], usize) {
         match self {
             Self::Entries => ("entries", ENTRIES, 2),
@@ -181,6 +176,48 @@ impl Table {
             Self::Credits => ("credits", CREDITS, 2),
             Self::Tiers => ("tiers", TIERS, 2),
         }
+    }
+}
+
+/// The columns of a table that a scan decodes. Its rows contain only these, in the table's order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Projection {
+    table: Table,
+    /// One bit for each column.
+    included: u64,
+}
+
+impl From<Table> for Projection {
+    fn from(table: Table) -> Self {
+        Self::new(table, |_| true)
+    }
+}
+
+impl Projection {
+    /// Always includes the key columns, by which a scan finds its start.
+    pub(super) fn new(table: Table, is_included: impl Fn(&str) -> bool) -> Self {
+        let columns = table.columns().iter().enumerate();
+        let columns = columns.filter(|(at, it)| *at < table.key_len() || is_included(it.name));
+        Self { table, included: columns.map(|(position, _)| 1 << position).sum() }
+    }
+
+    /// Omits the address, which is the most expensive column and is also in the ledger.
+    pub(super) fn without_address(table: Table) -> Self {
+        Self::new(table, |name| name != "miner")
+    }
+
+    pub fn table(self) -> Table {
+        self.table
+    }
+
+    /// Returns the included columns with their positions in the table.
+    pub fn columns(self) -> impl Iterator<Item = (usize, &'static Column)> {
+        let columns = self.table.columns().iter().enumerate();
+        columns.filter(move |(position, _)| (self.included >> position) & 1 == 1)
+    }
+
+    pub fn matches_schema(self, row: &[Value]) -> bool {
+        self.columns().map(|(_, column)| column.kind).eq(row.iter().map(Value::kind))
     }
 }
 

@@ -5,10 +5,10 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger::{self as row, CreditPhase, SegmentStage, block, payout};
 
 use super::table::Table;
-use super::{ARCHIVE_VERSION, history_days};
+use super::{ARCHIVE_VERSION, PRUNING_NOTICE_DAYS, history_days, is_configured};
 use crate::blocks::is_done;
 use crate::command::{ArchiveFile, BonusPeriod, SegmentRange};
-use crate::incentives::{Period, date_of, start_ms};
+use crate::incentives::{Period, date_of, day_of, start_ms};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{each, keys};
@@ -110,6 +110,9 @@ impl LedgerView<'_> {
 
     /// Returns the leader's next archiving action, or `None` if nothing is due.
     pub fn archive_step(&self) -> Result<Option<ArchiveStep>> {
+        if self.notice_days_left()? > 0 {
+            return Ok(None);
+        }
         let newest = self.newest_segment()?;
         let Some(segment) = newest.filter(|it| it.stage != Stage::Pruned) else {
             return Ok(self.next_segment()?.map(ArchiveStep::Seal));
@@ -119,6 +122,19 @@ impl LedgerView<'_> {
             Stage::Stored if !self.is_expired(segment.range.end_day)? => None,
             _ => Some(ArchiveStep::Prune(segment)),
         })
+    }
+
+    /// Returns the number of days with work until the coin's first pruning, or `None` if it has
+    /// begun or is not going to happen.
+    pub fn days_until_first_pruning(&self) -> Result<Option<u32>> {
+        if self.boundary()?.number > 0 || self.finalized_version()?.version < ARCHIVE_VERSION {
+            return Ok(None);
+        }
+        let days = self.settings()?.as_ref().and_then(history_days);
+        let Some((days, end_day)) = days.zip(self.end_of_first_month(0)?) else {
+            return Ok(None);
+        };
+        Ok(Some(self.days_left(end_day, days)?.max(self.notice_days_left()?)))
     }
 
     /// Returns the range that can be sealed now, if any.
@@ -131,12 +147,9 @@ impl LedgerView<'_> {
             Some(segment) => segment.range,
             None => SegmentRange::default(),
         };
-        let days = key::spans_between(Owner::Pool, Step::Day, previous.end_day, u64::MAX);
-        let first = keys(self.state, days, 1)?.pop();
-        let Some((_, day)) = first.and_then(|key| key.step_and_number()) else {
+        let Some(end_day) = self.end_of_first_month(previous.end_day)? else {
             return Ok(None);
         };
-        let end_day = Period::containing(BonusPeriod::Month, day).last_day + 1;
         let run = self.credit_run()?;
         if !self.is_expired(end_day)? || (run.phase != CreditPhase::Done && run.day < end_day) {
             return Ok(None);
@@ -168,8 +181,31 @@ impl LedgerView<'_> {
         let Some(days) = self.settings()?.as_ref().and_then(history_days) else {
             return Ok(false);
         };
-        let later = key::spans_between(Owner::Pool, Step::Day, end_day, u64::MAX);
-        Ok(keys(self.state, later, days as usize)?.len() == days as usize)
+        Ok(self.days_left(end_day, days)? == 0)
+    }
+
+    /// Returns how many days the first pruning still waits for the operator to choose a retention,
+    /// which is possible only after finalization. This delays the leader; commands ignore it, so
+    /// that the logs of earlier releases keep their meaning.
+    fn notice_days_left(&self) -> Result<u32> {
+        if self.boundary()?.number > 0 || self.settings()?.as_ref().is_some_and(is_configured) {
+            return Ok(0);
+        }
+        self.days_left(day_of(self.finalized_version()?.time_ms) + 1, PRUNING_NOTICE_DAYS)
+    }
+
+    /// Returns how many of `days` days with work, from `first_day` onwards, are still to come.
+    fn days_left(&self, first_day: u64, days: u32) -> Result<u32> {
+        let later = key::spans_between(Owner::Pool, Step::Day, first_day, u64::MAX);
+        let passed = keys(self.state, later, days as usize)?.len();
+        Ok(days - u32::try_from(passed).unwrap_or(days))
+    }
+
+    /// Returns the day after the first month that has work from `first_day` onwards.
+    fn end_of_first_month(&self, first_day: u64) -> Result<Option<u64>> {
+        let days = key::spans_between(Owner::Pool, Step::Day, first_day, u64::MAX);
+        let first = keys(self.state, days, 1)?.pop().and_then(|key| key.step_and_number());
+        Ok(first.map(|(_, day)| Period::containing(BonusPeriod::Month, day).last_day + 1))
     }
 
     /// Returns the number of the first block, from `first` onwards, that had not ended by

@@ -1,17 +1,19 @@
 //! Actual and projected rewards per miner and block.
 
-use std::ops::ControlFlow;
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, Range};
 
 use raftpool_proto::ledger as row;
+use row::EntryKind;
 use row::block::End;
 
 use crate::arithmetic::{basis_points, share_of};
 use crate::blocks::view::Block;
 use crate::blocks::weights::{self, FrozenWeights};
-use crate::command::Scheme;
+use crate::command::{Account, Scheme};
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, decode_u128, each};
+use crate::record::{damaged, decode_u128, each, keys};
 use crate::state::Direction;
 
 /// One miner's part of a block reward.
@@ -151,18 +153,45 @@ impl LedgerView<'_> {
 
     /// Returns the record of a block's frozen weights that would contain a miner's weight, if any.
     /// Miners before the first record, or between the returned record's last miner and
-    /// `miner_number`, are in no record.
+    /// `miner_number`, are in no record. For pruned weights, use [`Self::archived_parts`].
     pub fn weights_around(&self, block: u64, miner_number: u64) -> Result<Option<FrozenWeights>> {
-        if let Some(stored) = weights::around(self.state, block, miner_number)? {
-            return Ok(Some(stored));
+        weights::around(self.state, block, miner_number)
+    }
+
+    /// Returns a miner's part, in atomic units, of each of the blocks `numbers` whose weights were
+    /// pruned.
+    ///
+    /// The parts come from the miner's statement, because the archive orders weights by block, and
+    /// finding one in each block would decode those of all miners.
+    pub fn archived_parts(&self, miner: u64, numbers: Range<u64>) -> Result<BTreeMap<u64, u64>> {
+        let (first, end) = (numbers.start, numbers.end.min(self.boundary()?.end_block));
+        let pruned = self.page(key::blocks_between(first, end), usize::MAX, |_, block| {
+            Ok((block.weights_segment > 0).then_some((block.number, 0_u64)))
+        })?;
+        let mut parts = BTreeMap::from_iter(pruned.into_iter().flatten());
+        let mut blocks_by_entry = BTreeMap::new();
+        for mark in keys(self.state, key::journals_of_blocks_between(first, end), usize::MAX)? {
+            let mark = mark.as_bytes();
+            let found = key::number_after_kind(mark).zip(key::entry_at_end(mark));
+            let (block, id) = found.ok_or_else(|| damaged("journal entry key"))?;
+            let is_credit = matches!(id.1, EntryKind::BlockSettled | EntryKind::BlockDistributed);
+            if is_credit && parts.contains_key(&block) {
+                blocks_by_entry.insert(id, block);
+            }
         }
-        let block = self.load(key::block(block))?.unwrap_or_default();
-        if block.weights_segment == 0 {
-            return Ok(None);
-        }
-        let next = self.archived_weights(&block, miner_number, 1)?.pop();
-        let own = next.filter(|(miner, _)| *miner == miner_number);
-        Ok(own.map(FrozenWeights::single))
+        let mut indexes = blocks_by_entry.keys().map(|(index, _)| *index);
+        let Some(first_index) = indexes.next() else {
+            return Ok(parts);
+        };
+        let last_index = indexes.next_back().unwrap_or(first_index);
+        self.each_line(miner, first_index..last_index + 1, |id, line| {
+            let credited = line.amounts.get(&i32::from(Account::Mature));
+            if let Some((block, credited)) = blocks_by_entry.get(&id).zip(credited) {
+                parts.insert(*block, credited.unsigned_abs());
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(parts)
     }
 
     /// Returns one miner's part of a PPLNS block of `amount_atomic` found now.

@@ -119,8 +119,6 @@ pub(crate) fn each_weight(
 }
 
 /// An immutable record with a block's frozen weights for up to [`MINERS_PER_STEP`] miners.
-///
-/// A record read from the archive contains only the requested miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FrozenWeights {
     /// Miner numbers, sorted.
@@ -135,10 +133,6 @@ impl FrozenWeights {
             true => Ok(Self { miners: row.miners, scores: row.scores }),
             false => Err(damaged("weights")),
         }
-    }
-
-    pub(crate) fn single((miner, weight): Weight) -> Self {
-        Self { miners: vec![miner], scores: weight.to_be_bytes().to_vec() }
     }
 
     /// Returns the lowest miner number.

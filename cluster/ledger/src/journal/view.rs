@@ -121,11 +121,14 @@ impl LedgerView<'_> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(None);
         };
-        let before = miner.number.saturating_sub(1);
-        let next = self.lines_of((entry.index, entry.kind), before, 1)?.pop();
-        next.filter(|(number, _)| *number == miner.number)
-            .map(|(number, line)| read_line(number, address.to_owned(), line))
-            .transpose()
+        let mut found = None;
+        self.each_line(miner.number, entry.index..entry.index + 1, |(_, kind), line| {
+            if kind == entry.kind {
+                found = Some(line);
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        found.map(|line| read_line(miner.number, address.to_owned(), line)).transpose()
     }
 
     /// Returns a miner's entries below log index `before`, newest first, each with the miner's
@@ -140,13 +143,29 @@ impl LedgerView<'_> {
             return Ok(Vec::new());
         };
         let lines = self.statement_lines(miner.number, before.unwrap_or(u64::MAX), limit)?;
-        let (ids, lines): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
-        let mut statement = Vec::with_capacity(lines.len());
-        for (entry, line) in self.entries_at(&ids)?.into_iter().zip(lines) {
-            let line = read_line(miner.number, address.to_owned(), line)?;
-            statement.push((read_entry(entry)?, line));
-        }
-        Ok(statement)
+        self.with_entries(miner.number, address, lines)
+    }
+
+    /// Like [`Self::statement`], but starts at log index `first` and is ordered oldest first. Exceeds
+    /// `limit` only to complete the lines of a command.
+    pub fn statement_from(
+        &self,
+        address: &str,
+        first: u64,
+        limit: usize,
+    ) -> Result<Vec<(JournalEntry, JournalLine)>> {
+        let Some(miner) = self.load(key::miner(address))? else {
+            return Ok(Vec::new());
+        };
+        let mut lines: Vec<(JournalEntryId, _)> = Vec::new();
+        self.each_line(miner.number, first..u64::MAX, |id, line| {
+            if lines.len() >= limit && lines.last().is_none_or(|(last, _)| last.0 != id.0) {
+                return Ok(ControlFlow::Break(()));
+            }
+            lines.push((id, line));
+            Ok(ControlFlow::Continue(()))
+        })?;
+        self.with_entries(miner.number, address, lines)
     }
 
     /// Returns the lines of an entry, ordered by miner number and starting after `after`.
@@ -161,6 +180,20 @@ impl LedgerView<'_> {
             .into_iter()
             .map(|(number, line)| read_line(number, self.address_of(number)?, line))
             .collect()
+    }
+
+    fn with_entries(
+        &self,
+        miner: u64,
+        address: &str,
+        lines: Vec<(JournalEntryId, row::JournalLine)>,
+    ) -> Result<Vec<(JournalEntry, JournalLine)>> {
+        let (ids, lines): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
+        let mut statement = Vec::with_capacity(lines.len());
+        for (entry, line) in self.entries_at(&ids)?.into_iter().zip(lines) {
+            statement.push((read_entry(entry)?, read_line(miner, address.to_owned(), line)?));
+        }
+        Ok(statement)
     }
 
     fn entries(
@@ -185,8 +218,7 @@ impl LedgerView<'_> {
     /// Returns the entries that a range of index keys refers to.
     fn indexed_entries(&self, index: Range<Mark>, limit: usize) -> Result<Vec<JournalEntry>> {
         let marks = keys(self.state, index, limit)?;
-        let ids = marks.iter().take(limit);
-        let ids: Option<Vec<_>> = ids.map(|it| key::entry_at_end(it.as_bytes())).collect();
+        let ids: Option<Vec<_>> = marks.iter().map(|it| key::entry_at_end(it.as_bytes())).collect();
         let entries = self.entries_at(&ids.ok_or_else(|| damaged("journal entry key"))?)?;
         entries.into_iter().map(read_entry).collect()
     }

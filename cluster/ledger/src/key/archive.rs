@@ -68,6 +68,11 @@ pub(crate) fn statements_between(miner: u64, first: u64, end: u64) -> Range<Mark
     Range::between(at(first), at(end.max(first)))
 }
 
+/// Index keys of the entries about a range of blocks.
+pub(crate) fn journals_of_blocks_between(first: u64, end: u64) -> Range<Mark> {
+    Range::between(JOURNAL_OF_BLOCK.prefix(first), JOURNAL_OF_BLOCK.prefix(end.max(first)))
+}
+
 pub(crate) fn blocks_between(first: u64, end: u64) -> Range<row::Block> {
     Range::between(block(first), block(end.max(first)))
 }

@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::MemoryCluster;
 use crate::archive::{
-    Archive, ArchiveError, ArchiveFile, ArchiveStep, ContentHash, Row, SegmentRange, Table, Value,
-    month_name,
+    Archive, ArchiveError, ArchiveFile, ArchiveStep, ContentHash, Projection, ReserveRows, Row,
+    SegmentRange, Table, Value, month_name,
 };
 use crate::coin::{CoinId, CoinState};
 use crate::command::command::Body;
@@ -23,7 +23,7 @@ const PAGE_ROWS: usize = 97;
 #[derive(Default)]
 pub struct MemoryArchive {
     files: Mutex<BTreeMap<String, Vec<Row>>>,
-    scans: AtomicU64,
+    rows_read: AtomicU64,
 }
 
 impl MemoryArchive {
@@ -73,9 +73,9 @@ impl MemoryArchive {
         self.files().remove(&file.name);
     }
 
-    /// Returns the number of file reads so far.
-    pub fn scans(&self) -> u64 {
-        self.scans.load(Ordering::Relaxed)
+    /// Returns the number of rows read since the last call.
+    pub fn take_rows_read(&self) -> u64 {
+        self.rows_read.swap(0, Ordering::Relaxed)
     }
 
     fn files(&self) -> MutexGuard<'_, BTreeMap<String, Vec<Row>>> {
@@ -115,15 +115,21 @@ impl Archive for MemoryArchive {
     fn scan(
         &self,
         file: &ArchiveFile,
-        _: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError> {
-        self.scans.fetch_add(1, Ordering::Relaxed);
         let files = self.files();
         let rows = files.get(&file.name).ok_or("the file is missing")?;
         let first = rows.partition_point(|row| row[..start.len()] < *start);
-        let _ = rows[first..].iter().cloned().try_for_each(visit);
+        for row in &rows[first..] {
+            reserve(1)?;
+            self.rows_read.fetch_add(1, Ordering::Relaxed);
+            if visit(projection.columns().map(|(at, _)| row[at].clone()).collect()).is_break() {
+                break;
+            }
+        }
         Ok(())
     }
 }

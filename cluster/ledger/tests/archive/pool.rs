@@ -1,9 +1,11 @@
 //! A pool with two busy months followed by a hundred quiet days, and all history queries over it.
 
-use raftpool_ledger::archive::{ArchivedState, RECORDS_PER_STEP, Segment};
+use std::collections::BTreeMap;
+
+use raftpool_ledger::archive::{ARCHIVE_VERSION, ArchivedState, RECORDS_PER_STEP, Segment};
 use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::series::Step;
-use raftpool_ledger::view::{JournalQuery, LedgerView, SeriesQuery};
+use raftpool_ledger::view::{Block, BlockStatus, JournalQuery, LedgerView, SeriesQuery};
 
 pub use crate::incentives::pool::*;
 
@@ -37,7 +39,8 @@ impl Pool {
             ledger.coin = coin;
             ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
         }
-        ledger.apply_ok(change_settings(retention_settings(100)));
+        let history_days = if version < ARCHIVE_VERSION { 0 } else { 100 };
+        ledger.apply_ok(change_settings(retention_settings(history_days)));
         let archive = MemoryArchive::default();
         let mut pool = Self { ledger, archive };
         for miner in ["a", "b", "idle"] {
@@ -54,11 +57,7 @@ impl Pool {
         pool.pay(1, true);
         pool.pay(2, false);
         for day in MONDAY + 21..MARCH + 102 {
-            pool.ledger.now_ms = day * DAY_MS;
-            while pool.read(|view| view.is_credit_due(day * DAY_MS).unwrap()) {
-                pool.ledger.apply_ok(STEP);
-            }
-            pool.ledger.mine("a", 3);
+            pool.mine_next_day();
             pool.ledger.mine("b", 1 + day % 2);
             if day == FEBRUARY + 3 || day == MARCH + 90 {
                 let number = if day < MARCH { 3 } else { 4 };
@@ -68,6 +67,15 @@ impl Pool {
         }
         pool.ledger.mine("new", 1);
         pool
+    }
+
+    /// Starts the next day, completes the daily run and credits a share of `a`.
+    pub fn mine_next_day(&mut self) {
+        self.ledger.now_ms = (self.ledger.now_ms / DAY_MS + 1) * DAY_MS;
+        while self.read(|view| view.is_credit_due(self.ledger.now_ms).unwrap()) {
+            self.ledger.apply_ok(STEP);
+        }
+        self.ledger.mine("a", 3);
     }
 
     fn block(&mut self, number: u8, is_settled: bool) {
@@ -157,8 +165,8 @@ impl Pool {
             for block in view.blocks(None, ALL).unwrap() {
                 let parts = view.block_parts(&block.hash, 999, Some(1), 1_030).unwrap();
                 assert!(block.number != 2 || parts.len() == 1_030);
-                let weights = view.weights_around(block.number, 1).unwrap();
-                all.push(format!("{parts:?} {:?}", weights.map(|it| it.weight(1))));
+                let rewards = ["a", "m7", "m1030", "new"].map(|it| reward(view, &block, it));
+                all.push(format!("{parts:?} {rewards:?}"));
             }
             for payout in view.payouts(None, ALL).unwrap() {
                 all.push(format!("{:?} {:?}", payout.payees, payout.status));
@@ -175,6 +183,16 @@ pub fn confirm(id: u8) -> Body {
         block_hash: vec![9; 32],
         topoheight: 40,
     })
+}
+
+/// Returns a miner's part of a settled block, from its weights unless they were pruned.
+fn reward(view: &LedgerView<'_>, block: &Block, miner: &str) -> Option<u64> {
+    let BlockStatus::Settled { amount_atomic, .. } = block.status else { return None };
+    let number = view.miner_number(miner).unwrap().unwrap();
+    let mut archived = view.archived_parts(number, 0..u64::MAX).unwrap();
+    let weight =
+        || Ok(view.weights_around(block.number, number)?.map_or(0, |it| it.weight(number)));
+    archived.remove(&block.number).or_else(|| block.part_of(amount_atomic, miner, weight).ok())
 }
 
 fn journal(view: &LedgerView<'_>) -> Vec<String> {
@@ -205,6 +223,12 @@ fn miner_history(view: &LedgerView<'_>, miner: &str) -> [String; 7] {
     let year = view.statement_days(miner, 0, u64::MAX).unwrap();
     let total: i64 = year.values().filter_map(|it| it.amounts.get(&Account::Mature)).sum();
     assert_eq!(total as u64, view.miner(miner).unwrap().unwrap().balance_atomic);
+    assert!(view.statement_from(miner, 0, ALL).unwrap().iter().rev().eq(&lines));
+    let mut counts = BTreeMap::new();
+    for (entry, _) in &lines {
+        *counts.entry((entry.time_ms / DAY_MS, entry.kind)).or_insert(0) += 1;
+    }
+    assert!(year.iter().map(|(id, total)| (*id, total.lines)).eq(counts));
     let payouts = view.miner_payouts(miner, Some(5), 3).unwrap();
     [
         format!("{lines:?} {year:?}"),

@@ -2,7 +2,8 @@
 
 use openraft::EntryPayload;
 use prost::Message;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::archive::Stage;
+use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::{Changes, Overlay};
 use raftpool_ledger::view::LedgerView;
@@ -30,12 +31,14 @@ impl StateCore {
         let mut overlay = Overlay::new(&cached);
         let mut position = self.position.lock().clone();
         let mut outcomes = Vec::with_capacity(entries.len());
-        let mut checkpoints = Vec::new();
+        let (mut checkpoints, mut has_pruned) = (Vec::new(), false);
         for entry in entries {
             check_order(&position, entry)?;
             position.applied = Some(entry.log_id);
             outcomes.extend(apply_one(&mut overlay, &mut position, entry)?);
             let index = entry.log_id.index();
+            has_pruned |=
+                ends_pruning(&overlay, entry).map_err(|error| unreadable(index, error))?;
             if let Some(fault) = &self.options.fault {
                 let injected = fault.after_apply(index, &mut overlay);
                 injected.map_err(|error| unreadable(index, error))?;
@@ -53,6 +56,10 @@ impl StateCore {
         }
         database.write("the state", batch)?;
         cache.update(changes);
+        if has_pruned {
+            // Nothing writes to the pruned keys again, so RocksDB would keep their space for weeks.
+            database.start_compaction();
+        }
         let applied = position.applied.map(|applied| applied.index());
         *self.position.lock() = position;
         self.checkpoints.extend(checkpoints);
@@ -62,6 +69,19 @@ impl StateCore {
         self.applied.send_replace(applied);
         Ok(())
     }
+}
+
+/// Returns whether the entry, which was just applied, completed the pruning of a segment.
+fn ends_pruning(state: &Overlay<'_>, entry: &Entry) -> Result<bool, StateError> {
+    let EntryPayload::Normal(proposal) = &entry.payload else {
+        return Ok(false);
+    };
+    let Some(Body::PruneSegment(prune)) = &proposal.command().body else {
+        return Ok(false);
+    };
+    let state = CoinState::new(state, CoinId::new(proposal.command().coin));
+    let segment = LedgerView::new(&state).segment(prune.number)?;
+    Ok(segment.is_some_and(|segment| segment.stage == Stage::Pruned))
 }
 
 fn unreadable(index: u64, error: StateError) -> StoreError {

@@ -131,6 +131,7 @@ impl StateCore {
         self.database.store(Some(Arc::new(new)));
         // Readers may still use the old generation. The last one removes it.
         old.retire(old_directory);
+        old.abort_compaction();
         self.snapshots.keep_only(&kept)?;
         self.applied.send_replace(applied);
         Ok(())
@@ -152,7 +153,9 @@ impl StateCore {
 
     /// Releases the database. Reads in progress can finish.
     pub(crate) fn close(&self) {
-        self.database.store(None);
+        if let Some(database) = self.database.swap(None) {
+            database.abort_compaction();
+        }
         *self.claim.lock() = None;
     }
 }

@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 pub struct ArchiveStatus {
     /// The segments of all coins, oldest first for each coin.
     pub segments: Vec<ArchiveSegment>,
+    /// One announcement for each coin whose first pruning is a few days away.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<String>,
 }
 
 /// One month of one coin's history.

@@ -65,10 +65,6 @@ impl<T> Page<T> {
 }
 
 impl<T> PageBack<T> {
-    pub(crate) fn into_items(self) -> Vec<T> {
-        self.items
-    }
-
     /// Builds a page of at most `limit` rows. Pass `limit + 1` rows if there are more, so that the
     /// cursor is set.
     pub(crate) fn new<R>(

@@ -6,6 +6,7 @@ use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 use crate::dto::Hash;
 use crate::dto::block::Block;
 use crate::dto::enums::BlockState;
+use crate::dto::page::Numbered;
 use crate::dto::reward::Reward;
 use crate::number::ratio;
 use crate::privacy::redact;
@@ -47,13 +48,44 @@ impl<'a> RewardContext<'a> {
         let number = view.miner_number(address)?;
         Ok(number.map(|number| Self { address, number, blocks, weights }))
     }
+
+    /// Returns up to `limit` blocks numbered below `before`, newest first.
+    pub(crate) fn blocks(
+        &self,
+        view: &LedgerView<'_>,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<RewardBlock>, StateError> {
+        let blocks = view.blocks(before, limit)?;
+        let numbers = blocks.last().zip(blocks.first());
+        let numbers = numbers.map_or(0..0, |(oldest, newest)| oldest.number..newest.number + 1);
+        let archived = view.archived_parts(self.number, numbers)?;
+        let with_part = |block: view::Block| RewardBlock {
+            archived_part_atomic: archived.get(&block.number).copied(),
+            block,
+        };
+        Ok(blocks.into_iter().map(with_part).collect())
+    }
+}
+
+/// A block that may have paid the miner.
+pub(crate) struct RewardBlock {
+    block: view::Block,
+    /// The miner's part, if the block's weights were pruned.
+    archived_part_atomic: Option<u64>,
+}
+
+impl Numbered for RewardBlock {
+    fn number(&self) -> u64 {
+        self.block.number
+    }
 }
 
 impl Reward {
     /// Returns a miner's reward from a block, or `None` if it has none or the block is orphaned.
     pub(crate) fn read(
         view: &LedgerView<'_>,
-        block: &view::Block,
+        RewardBlock { block, archived_part_atomic }: &RewardBlock,
         context: &RewardContext<'_>,
     ) -> Result<Option<Self>, StateError> {
         let status = BlockState::from(&block.status);
@@ -66,7 +98,10 @@ impl Reward {
         };
         let weight =
             || context.weights.weight_of(view, block.number, context.number, context.blocks);
-        let part = block.part_of(amount, context.address, weight)?;
+        let part = match archived_part_atomic {
+            Some(part) => *part,
+            None => block.part_of(amount, context.address, weight)?,
+        };
         if part == 0 {
             return Ok(None);
         }

@@ -1,7 +1,7 @@
 //! CSV downloads of a miner's rewards, payouts and statements.
 //!
-//! Each file comes from a single read, so it is consistent. The row limit is far above a miner's
-//! yearly total in this pool. These reads are slow, so they run in their own lane with few permits.
+//! Each file comes from a single read, so it is consistent. A longer history continues in the file
+//! that the `Link` header names. These reads are slow, so they run in their own lane with few permits.
 
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use raftpool_ledger::view::{
 
 use super::miners::rewards_of;
 use crate::app::App;
+use crate::dto::PageBack;
 use crate::dto::payout::MinerPayout;
 use crate::export::{ExportCoin, miners_accounts};
 use crate::parameters::path_params::{OfMiner, PathParams};
@@ -28,15 +29,24 @@ use crate::spreadsheet::CsvWriter;
 /// Maximum number of rows in a file.
 const ROWS_MAX: usize = 10_000;
 
+query_params! {
+    /// Where a file starts.
+    Older {
+        /// Return only rows whose first column is below this number.
+        before: Option<u64>,
+    }
+}
+
 /// Download a miner's rewards as CSV.
 ///
-/// There is one row for each block, among the latest 10,000, that paid the miner. Amounts are in
-/// atomic units, and times are in milliseconds since the Unix epoch.
+/// There is one row for each block, among the latest 10,000, that paid the miner. If older blocks
+/// exist, the `Link` header names the next file. Amounts are in atomic units, and times are in
+/// milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/rewards.csv",
     tag = "miners",
-    params(OfMiner),
+    params(OfMiner, Older),
     responses((
         status = 200,
         description = "Data as of the log index in the `x-raftpool-index` header",
@@ -47,13 +57,14 @@ const ROWS_MAX: usize = 10_000;
 pub(crate) async fn rewards_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
+    let Older { before } = query.params;
     let weights = Arc::clone(&app.weights);
     let found = app
         .downloads
         .read_miner(query.min_index, address, move |view, address| {
-            rewards_of(view, &weights, address, None, ROWS_MAX, ROWS_MAX)
+            rewards_of(view, &weights, address, before, ROWS_MAX, ROWS_MAX)
         })
         .await?;
     let columns = [
@@ -68,18 +79,18 @@ pub(crate) async fn rewards_csv(
         "amount_atomic",
         "is_expected",
     ];
-    let rows = found.value.into_items();
-    csv_response(&app, "rewards", found.index, &columns, &rows)
+    csv_response(&app, "rewards", found.index, &columns, &found.value)
 }
 
 /// Download a miner's latest 10,000 payouts as CSV.
 ///
-/// Amounts are in atomic units, and times are in milliseconds since the Unix epoch.
+/// If older payouts exist, the `Link` header names the next file. Amounts are in atomic units, and
+/// times are in milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/payouts.csv",
     tag = "miners",
-    params(OfMiner),
+    params(OfMiner, Older),
     responses((
         status = 200,
         description = "Data as of the log index in the `x-raftpool-index` header",
@@ -90,12 +101,13 @@ pub(crate) async fn rewards_csv(
 pub(crate) async fn payouts_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
-    let found = app.downloads.read_miner(query.min_index, address, |view, address| {
-        let payouts = view.miner_payouts(address, None, ROWS_MAX)?;
-        let row = |payout| PayoutRow::from(MinerPayout::new(payout, address));
-        Ok(payouts.iter().map(row).collect::<Vec<_>>())
+    let Older { before } = query.params;
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
+        let payouts = view.miner_payouts(address, before, ROWS_MAX + 1)?;
+        let row = |payout| PayoutRow::from(MinerPayout::new(&payout, address));
+        Ok(PageBack::new(payouts, ROWS_MAX, |payout| payout.id, row))
     });
     let At { index, value, .. } = found.await?;
     let columns = [
@@ -111,18 +123,11 @@ pub(crate) async fn payouts_csv(
     csv_response(&app, "payouts", index, &columns, &value)
 }
 
-query_params! {
-    /// Where a statement ends.
-    Older {
-        /// Return only rows below this log index.
-        before: Option<u64>,
-    }
-}
-
 /// Download the latest 10,000 rows of a miner's statement as CSV.
 ///
-/// The last columns contain the changes to the miner's ledger accounts; `mature` is the balance.
-/// Amounts are in atomic units, and times are in milliseconds since the Unix epoch.
+/// The last columns contain the changes to the miner's ledger accounts; `mature` is the balance. If
+/// older rows exist, the `Link` header names the next file. Amounts are in atomic units, and times
+/// are in milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/statement.csv",
@@ -150,8 +155,8 @@ pub(crate) async fn statement_csv(
         )
     };
     let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
-        let lines = statement_page(view, address, before, ROWS_MAX)?.items;
-        Ok(lines.into_iter().map(row).collect::<Vec<_>>())
+        let PageBack { items, next_before } = statement_page(view, address, before, ROWS_MAX)?;
+        Ok(PageBack { items: items.into_iter().map(row).collect(), next_before })
     });
     let At { index, value, .. } = found.await?;
     let mut columns = vec!["index", "kind", "time_ms"];
@@ -204,7 +209,7 @@ pub(crate) async fn yearly_csv(
         let year = year.unwrap_or(current);
         let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
         let days = view.statement_days(address, start(year), start(year + 1))?;
-        Ok(days.into_iter().map(row).collect::<Vec<_>>())
+        Ok(PageBack { items: days.into_iter().map(row).collect(), next_before: None })
     });
     let At { index, value, .. } = found.await?;
     let mut columns = vec!["date", "kind", "entries", "fee_atomic"];
@@ -246,7 +251,7 @@ fn csv_response(
     name: &'static str,
     index: u64,
     columns: &[&str],
-    rows: &[impl serde::Serialize],
+    PageBack { items: rows, next_before }: &PageBack<impl serde::Serialize>,
 ) -> Result<Response, Problem> {
     let (name, coin_columns, coin_cells) = match ExportCoin::of(app.coin()?) {
         Some(coin) => (
@@ -277,5 +282,7 @@ fn csv_response(
         ),
         (INDEX_HEADER, HeaderValue::from(index)),
     ];
-    Ok((headers, text).into_response())
+    let link =
+        next_before.map(|before| [(header::LINK, format!("<?before={before}>; rel=\"next\""))]);
+    Ok((headers, link, text).into_response())
 }

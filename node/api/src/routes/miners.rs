@@ -193,10 +193,9 @@ pub(crate) async fn worker(
 /// List a miner's block rewards, newest first.
 ///
 /// Rewards are calculated from the weights frozen when each block was found, so every amount can be
-/// verified. Weights are retained for the latest 10,000 blocks; rewards from older blocks appear in
-/// the statement. A request scans at most 1,000 blocks. The page may therefore be short or empty
-/// even if more results exist; continue with `next_before`. PPS and FPPS work is not paid per block
-/// and appears in the statement.
+/// verified. A request scans at most 1,000 blocks. The page may therefore be short or empty even if
+/// more results exist; continue with `next_before`. PPS and FPPS work is not paid per block and
+/// appears in the statement.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/rewards",
@@ -238,7 +237,7 @@ pub(crate) fn rewards_of(
     let Some(context) = RewardContext::find(view, address, weights)? else {
         return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
     };
-    let read = |before, count| view.blocks(before, count);
+    let read = |before, count| context.blocks(view, before, count);
     PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
 }
 

@@ -2,17 +2,21 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 
+use raftpool_ledger::archive::{ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::compose;
+use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{Direction, MemoryState};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, credit_shares, distribute_block, record_block, sample_settings,
-    sample_share, settle_block,
+    MemoryArchive, MemoryCluster, change_settings, credit_shares, distribute_block,
+    finalize_version, record_block, sample_settings, sample_share, settle_block,
 };
-use raftpool_ledger::{Outcome, StateRead};
+use raftpool_ledger::{Cluster, Outcome, StateRead};
 
 use super::*;
 use crate::dto::reward::Reward;
+use crate::export::export;
+use crate::export::selection::Selection;
 use crate::routes::rewards_of;
 
 /// More miners than fit in one weights record.
@@ -103,11 +107,23 @@ pub(crate) fn pool() -> MemoryState {
     cluster.state()
 }
 
+/// Returns [`pool`] after its blocks were pruned and one more miner joined.
+pub(crate) fn pruned_pool() -> (MemoryCluster, Arc<MemoryArchive>) {
+    let (cluster, archive) = (MemoryCluster::with_state(pool()), MemoryArchive::default());
+    let propose = |day, body| cluster.propose_now(compose("test", start_ms(day), body)).unwrap();
+    propose(0, finalize_version(cluster.leadership().term));
+    for day in 31..160 {
+        propose(day, credit_shares(day, vec![sample_share(&address(MINERS), 1, 1_000_000_000)]));
+    }
+    archive.catch_up(&cluster, CoinId::DEFAULT).unwrap();
+    (cluster, Arc::new(archive))
+}
+
 fn amounts(state: &dyn StateRead, cache: &WeightsCache, miner: u64) -> Vec<(u64, u128)> {
     let view = LedgerView::new(state);
     let page = rewards_of(&view, cache, &address(miner), None, 20, 1_000).unwrap();
     let amount = |row: Reward| (row.block_number, row.amount_atomic.0);
-    page.into_items().into_iter().map(amount).collect()
+    page.items.into_iter().map(amount).collect()
 }
 
 /// The number of reads must scale with the requested page size, not the maximum one.
@@ -123,6 +139,50 @@ fn rewards_page_reads_one_weights_record_per_block() {
     assert_eq!(amounts(&counting, &cache, 4).len(), 20);
     let second = counting.take();
     assert!(second <= 2 * 21 + 10, "{second} reads");
+}
+
+#[test]
+fn pruned_rewards_and_exports_read_only_the_rows_of_their_miner() {
+    let (unpruned, (cluster, archive)) = (pool(), pruned_pool());
+    let state = cluster.state();
+    let (state, cache) = (ArchivedState::new(&state, &*archive), WeightsCache::default());
+    assert_eq!(amounts(&state, &cache, MINERS), []);
+    assert_eq!(archive.take_rows_read(), 0);
+    let exported = |state: &dyn StateRead, miner| {
+        let selection = Selection { miner: Some(address(miner)), ..Selection::default() };
+        let mut rows = Vec::new();
+        let result = export(&LedgerView::new(state), &selection, &mut |row| {
+            rows.push(row);
+            ControlFlow::Continue(())
+        });
+        result.map(|()| rows.split_off(1)).unwrap()
+    };
+    let segment = LedgerView::new(&state).segments().unwrap().remove(0);
+    for table in [Table::Lines, Table::Weights] {
+        archive.remove(segment.file(table).unwrap());
+    }
+    // These miners are credited by the first and by the second command of each block.
+    for miner in [3, MINERS - 1] {
+        let expected = amounts(&unpruned, &WeightsCache::default(), miner);
+        assert_eq!(amounts(&state, &cache, miner), expected);
+        let rows = archive.take_rows_read();
+        assert!((20..=2 * 22).contains(&rows), "{rows} rows");
+        let expected = exported(&unpruned, miner);
+        assert_eq!((expected.len() as u64, exported(&state, miner)), (2 * (BLOCKS - 1), expected));
+        // A line and three entries for each block.
+        let rows = archive.take_rows_read();
+        assert!(rows <= 4 * BLOCKS, "{rows} rows");
+    }
+}
+
+#[test]
+fn yearly_statement_reads_one_index_key_and_one_record_per_line() {
+    let state = pool();
+    let counting = CountingState::new(&state);
+    let days = LedgerView::new(&counting).statement_days(&address(3), 0, start_ms(365)).unwrap();
+    assert_eq!(days.values().map(|day| day.lines).sum::<u64>(), BLOCKS - 1);
+    let reads = counting.take() as u64;
+    assert!(reads <= 2 * BLOCKS + 15, "{reads} reads");
 }
 
 #[test]

@@ -8,7 +8,9 @@ use raftpool_api::dto::export::{ExportRow, export};
 use raftpool_api::dto::selection::Selection;
 use raftpool_ledger::archive::{ArchivedCluster, ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::testing::{MemoryArchive, MemoryCluster};
+use raftpool_ledger::testing::{
+    MemoryArchive, MemoryCluster, record_block, sample_share, settle_block,
+};
 use raftpool_ledger::view::LedgerView;
 
 use crate::support::{ALICE, BOB, TestPool, keys};
@@ -59,7 +61,7 @@ async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()>
 
     archive.catch_up(&pool.cluster, CoinId::DEFAULT).map_err(anyhow::Error::msg)?;
     assert_eq!((responses(&pool).await?, exported(&pool, &archive)?), before);
-    assert!(archive.scans() > 0);
+    assert!(archive.take_rows_read() > 0);
 
     let segments = LedgerView::new(&pool.cluster.state()).segments()?;
     let file = segments[0].file(Table::Entries).context("no file")?;
@@ -68,4 +70,33 @@ async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()>
     assert!(problem["detail"].to_string().contains(&file.name), "{problem}");
     let ancient = format!("/api/v1/miners/{ALICE}/yearly.csv?year=1969");
     pool.problem(&ancient, 400).await.map(drop)
+}
+
+#[tokio::test]
+async fn csv_links_lead_through_more_than_ten_thousand_blocks() -> Result<()> {
+    const BLOCKS: u64 = 10_050;
+    let pool = TestPool::with_accounts().await?;
+    let first = LedgerView::new(&pool.cluster.state()).totals()?.blocks + 1;
+    for number in first..=BLOCKS {
+        let mut hash = [0xff; 32];
+        hash[..8].copy_from_slice(&number.to_be_bytes());
+        pool.propose(record_block(hash, number, sample_share(ALICE, 1_000, 1_000)))?;
+        pool.propose(settle_block(hash, 1_000_000, number))?;
+    }
+    for (file, column) in [("rewards.csv", 0), ("statement.csv", 3)] {
+        let (mut query, mut files, mut blocks) = (Some(String::new()), 0, Vec::new());
+        while let Some(next) = query {
+            let response = pool.get(&format!("/api/v1/miners/{ALICE}/{file}{next}")).await?;
+            let link = response.headers().get("link").and_then(|it| it.to_str().ok());
+            let target = link.and_then(|it| it.strip_prefix('<')?.strip_suffix(">; rel=\"next\""));
+            query = target.map(str::to_owned);
+            let text = response.error_for_status()?.text().await?;
+            let numbers = text.lines().filter_map(|row| row.split(',').nth(column)?.parse().ok());
+            blocks.extend(numbers.filter(|number: &u64| *number >= first));
+            files += 1;
+        }
+        assert_eq!(files, 2, "{file}");
+        assert!(blocks.into_iter().eq((first..=BLOCKS).rev()), "{file}");
+    }
+    Ok(())
 }

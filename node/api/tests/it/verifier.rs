@@ -18,7 +18,6 @@ impl Verifier for WithoutFiles {
     }
 
     fn archive(&self, _: &LedgerView<'_>) -> Result<ArchiveStatus, StateError> {
-        let segments = Vec::new();
-        Ok(ArchiveStatus { segments })
+        Ok(ArchiveStatus { segments: Vec::new(), notices: Vec::new() })
     }
 }

@@ -3,8 +3,10 @@
 use raftpool_ledger::archive::{Column, ColumnKind};
 
 use super::*;
+use crate::format::Layout;
 use crate::segment::write_rows;
 
+const LAYOUTS: [Layout; 2] = [Layout::Grouped, Layout::Paged];
 const WIDE_MAX: u128 = 10_u128.pow(38) - 1;
 
 /// Builds a test row. Each first-column value is shared by three rows, and the values cross
@@ -23,10 +25,10 @@ fn row(table: Table, number: u64) -> Row {
 
 fn write(
     archive: &ArchiveDirectory,
-    table: Table,
+    format: (Table, Layout),
     rows: &[Row],
 ) -> Result<ArchiveFile, ArchiverError> {
-    write_rows(archive, "coin/table/0001", table, |sink| rows.iter().cloned().try_for_each(sink))
+    write_rows(archive, "coin/table/0001", format, |sink| rows.iter().cloned().try_for_each(sink))
 }
 
 fn scan(
@@ -35,7 +37,7 @@ fn scan(
     start: &[Value],
 ) -> Result<Vec<Row>, String> {
     let mut rows = Vec::new();
-    let scanned = archive.scan(file, table, start, &mut |row| {
+    let scanned = archive.scan(file, table.into(), start, &|_| Ok(()), &mut |row| {
         rows.push(row);
         match rows.len() {
             40 => ControlFlow::Break(()),
@@ -50,9 +52,10 @@ fn extreme_values_round_trip_in_every_table() {
     let root = tempfile::tempdir().unwrap();
     let archive = ArchiveDirectory::new(root.path().join("archive"));
     for table in Table::ALL {
-        for count in [0, 35] {
+        for (count, layout) in [0, 35].into_iter().flat_map(|it| LAYOUTS.map(|layout| (it, layout)))
+        {
             let rows = Vec::from_iter((0..count).map(|number| row(table, number)));
-            let file = write(&archive, table, &rows).unwrap();
+            let file = write(&archive, (table, layout), &rows).unwrap();
             archive.check_rows(&file, table).unwrap();
             assert_eq!(scan(&archive, (&file, table), &[]).unwrap(), rows);
         }
@@ -60,19 +63,55 @@ fn extreme_values_round_trip_in_every_table() {
 }
 
 #[test]
-fn a_scan_starts_at_its_key_and_continues_across_row_groups() {
+fn a_scan_starts_at_its_key_and_continues_across_slices() {
     let root = tempfile::tempdir().unwrap();
     let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Weights);
     let rows = Vec::from_iter((0..17_000).map(|number| row(table, number)));
-    let file = write(&archive, table, &rows).unwrap();
-    for first in [0, 8_190, 8_191, 8_192, 16_384, 16_999] {
-        let found = scan(&archive, (&file, table), &rows[first][..2]).unwrap();
-        assert_eq!(found, rows[first..rows.len().min(first + 40)], "{first}");
+    for layout in LAYOUTS {
+        let file = write(&archive, (table, layout), &rows).unwrap();
+        for first in [0, 8_190, 8_191, 8_192, 16_384, 16_999] {
+            let found = scan(&archive, (&file, table), &rows[first][..2]).unwrap();
+            assert_eq!(found, rows[first..rows.len().min(first + 40)], "{first}");
+        }
+        let found = scan(&archive, (&file, table), &rows[8_192][..1]).unwrap();
+        assert_eq!(found[0], rows[8_190]);
+        let beyond = [Value::Unsigned(u64::MAX)];
+        assert!(scan(&archive, (&file, table), &beyond).unwrap().is_empty());
     }
-    let found = scan(&archive, (&file, table), &rows[8_192][..1]).unwrap();
-    assert_eq!(found[0], rows[8_190]);
-    let beyond = [Value::Unsigned(u64::MAX)];
-    assert!(scan(&archive, (&file, table), &beyond).unwrap().is_empty());
+}
+
+#[test]
+fn paged_file_stores_addresses_once_per_group_and_a_lookup_decodes_one_page() {
+    const MINERS: u64 = 2_001;
+    let root = tempfile::tempdir().unwrap();
+    let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Weights);
+    let weight = |number: u64| {
+        let (block, miner) = (number / MINERS, number % MINERS);
+        let address = Value::Text(blake3::hash(&miner.to_be_bytes()).to_string());
+        vec![Value::Unsigned(block), Value::Unsigned(miner), address, Value::Wide(1)]
+    };
+    // More than one row group.
+    let rows = Vec::from_iter((0..270 * MINERS).map(weight));
+    let file = write(&archive, (table, Layout::Paged), &rows).unwrap();
+    assert!(file.size_bytes < file.rows / 2, "{file:?}");
+    archive.check_rows(&file, table).unwrap();
+    for block in [100, 265] {
+        let (first, decoded) = (&rows[(block * MINERS) as usize], Mutex::new(Vec::new()));
+        let reserve = |rows| {
+            decoded.lock().push(rows);
+            Ok(())
+        };
+        let scanned = archive.scan(&file, table.into(), &first[..2], &reserve, &mut |row| {
+            assert_eq!(row, *first);
+            ControlFlow::Break(())
+        });
+        scanned.unwrap();
+        assert_eq!(*decoded.lock(), [8_192]);
+    }
+    let denied = archive.scan(&file, table.into(), &[], &|_| Err("denied".into()), &mut |_| {
+        panic!("a row was decoded")
+    });
+    assert_eq!(denied.unwrap_err().to_string(), "denied");
 }
 
 #[test]
@@ -80,7 +119,8 @@ fn a_value_of_more_than_38_digits_is_an_error() {
     let root = tempfile::tempdir().unwrap();
     let mut row = row(Table::Weights, 0);
     *row.last_mut().unwrap() = Value::Wide(WIDE_MAX + 1);
-    let written = write(&ArchiveDirectory::new(root.path()), Table::Weights, &[row]);
+    let written =
+        write(&ArchiveDirectory::new(root.path()), (Table::Weights, Layout::Paged), &[row]);
     assert!(written.unwrap_err().describe().contains("column weight"));
 }
 
@@ -88,7 +128,7 @@ fn a_value_of_more_than_38_digits_is_an_error() {
 fn missing_or_damaged_file_is_reported_despite_cached_rows() {
     let root = tempfile::tempdir().unwrap();
     let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Lines);
-    let file = write(&archive, table, &[row(table, 1)]).unwrap();
+    let file = write(&archive, (table, Layout::Paged), &[row(table, 1)]).unwrap();
     scan(&archive, (&file, table), &[]).unwrap();
     let path = root.path().join(&file.name);
     let mut bytes = std::fs::read(&path).unwrap();

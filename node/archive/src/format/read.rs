@@ -1,70 +1,93 @@
-//! Reads files written by [`TableWriter`](super::TableWriter), one row group at a time.
+//! Reads files written by [`TableWriter`](super::TableWriter), one slice at a time. A slice is the
+//! rows of one page of the first column, or a whole row group if the file has no page index.
 
 use std::fs::File;
+use std::ops::Range;
 use std::sync::Arc;
 
+use parquet::basic::{Compression, ZstdLevel};
 use parquet::column::reader::{get_column_reader, get_typed_column_reader};
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, FixedLenByteArrayType, Int64Type};
 use parquet::errors::{ParquetError, Result};
-use parquet::file::metadata::{ColumnChunkMetaData, ParquetMetaDataReader, RowGroupMetaData};
+use parquet::file::metadata::page_index::RowGroupPageIndex;
+use parquet::file::metadata::{
+    ColumnChunkMetaData, PageIndexPolicy, ParquetMetaDataReader, RowGroupMetaData,
+};
+use parquet::file::page_index::column_index::ColumnIndexMetaData;
+use parquet::file::page_index::offset_index::PageLocation;
 use parquet::file::reader::ChunkReader;
 use parquet::file::serialized_reader::SerializedPageReader;
 use parquet::file::statistics::Statistics;
 use parquet::schema::types::SchemaDescriptor;
-use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
+use raftpool_ledger::archive::{Column, ColumnKind, Projection, Row, Table, Value};
 
-use super::{compression, invalid, schema};
+use super::{invalid, schema};
 
-/// The locations of a file's row groups, in about 1/30 of the memory of the Parquet library's
-/// metadata.
+/// The locations of a file's slices, in a fraction of the memory of the Parquet library's metadata.
 pub(crate) struct Footer {
     table: Table,
     schema: SchemaDescriptor,
-    groups: Vec<Group>,
+    slices: Vec<Slice>,
 }
 
-struct Group {
+struct Slice {
     rows: usize,
     /// Maximum value of the first column.
     key_max: u64,
-    /// Offset and length of each column chunk.
-    chunks: Vec<(u64, u64)>,
+    columns: Vec<Location>,
+}
+
+/// The pages that contain one column of a slice.
+struct Location {
+    offset: u64,
+    length: u32,
+    /// Number of values in these pages that precede the slice.
+    skipped: u32,
 }
 
 impl Footer {
     pub(crate) fn read(file: &File, table: Table) -> Result<Self> {
-        let metadata = ParquetMetaDataReader::new().parse_and_finish(file)?;
+        let reader = ParquetMetaDataReader::new().with_page_index_policy(PageIndexPolicy::Optional);
+        let metadata = reader.parse_and_finish(file)?;
         let found = metadata.file_metadata().schema_descr().columns().iter();
         let expected = table.columns().iter().map(|column| column.name);
         if !found.map(|column| column.name()).eq(expected) {
             let problem = format!("the columns are not those of table {}", table.name());
             return Err(ParquetError::General(problem));
         }
-        let groups = metadata.row_groups().iter().map(Group::from_metadata);
-        Ok(Self {
-            table,
-            schema: SchemaDescriptor::new(schema(table)?),
-            groups: groups.collect::<Result<_>>()?,
-        })
+        let mut slices = Vec::new();
+        for (number, group) in metadata.row_groups().iter().enumerate() {
+            slices.extend(slices_of(group, &metadata.page_index_for_row_group(number))?);
+        }
+        Ok(Self { table, schema: SchemaDescriptor::new(schema(table)?), slices })
     }
 
     pub(crate) fn memory_bytes(&self) -> usize {
-        let chunks_bytes = self.table.columns().len() * size_of::<(u64, u64)>();
-        self.groups.len() * (size_of::<Group>() + chunks_bytes)
+        let columns_bytes = self.table.columns().len() * size_of::<Location>();
+        self.slices.len() * (size_of::<Slice>() + columns_bytes)
     }
 
-    /// Returns the row groups that may contain rows whose first column is at least `key`.
-    pub(crate) fn groups_from(&self, key: u64) -> std::ops::Range<usize> {
-        self.groups.partition_point(|group| group.key_max < key)..self.groups.len()
+    /// Returns the slices that may contain rows whose first column is at least `key`.
+    pub(crate) fn slices_from(&self, key: u64) -> Range<usize> {
+        self.slices.partition_point(|slice| slice.key_max < key)..self.slices.len()
     }
 
-    /// Decodes a row group returned by [`Self::groups_from`]. Moves the file's cursor.
-    pub(crate) fn rows(&self, file: &File, group: usize) -> Result<Vec<Row>> {
-        let (group, columns) = (&self.groups[group], self.table.columns());
-        let mut rows = Vec::from_iter((0..group.rows).map(|_| Row::with_capacity(columns.len())));
-        for (position, column) in columns.iter().enumerate() {
-            let values = self.values(file, group, position, column)?;
-            let values = values.filter(|values| values.len() == group.rows);
+    pub(crate) fn row_count(&self, slice: usize) -> usize {
+        self.slices[slice].rows
+    }
+
+    /// Decodes a slice returned by [`Self::slices_from`]. Moves the file's cursor.
+    pub(crate) fn rows(
+        &self,
+        file: &File,
+        slice: usize,
+        projection: Projection,
+    ) -> Result<Vec<Row>> {
+        let (slice, width) = (&self.slices[slice], projection.columns().count());
+        let mut rows = Vec::from_iter((0..slice.rows).map(|_| Row::with_capacity(width)));
+        for (position, column) in projection.columns() {
+            let values = self.values(file, slice, position, column)?;
+            let values = values.filter(|values| values.len() == slice.rows);
             for (row, value) in rows.iter_mut().zip(values.ok_or_else(|| invalid(column))?) {
                 row.push(value);
             }
@@ -72,17 +95,17 @@ impl Footer {
         Ok(rows)
     }
 
-    /// Decodes one column of a row group. Returns `None` if a value does not match the column's
+    /// Decodes one column of a slice. Returns `None` if a value does not match the column's
     /// kind.
     fn values(
         &self,
         file: &File,
-        group: &Group,
+        slice: &Slice,
         position: usize,
         column: &Column,
     ) -> Result<Option<Vec<Value>>> {
-        let integers = || self.decode::<Int64Type>(file, group, position);
-        let arrays = || self.decode::<ByteArrayType>(file, group, position);
+        let integers = || self.decode::<Int64Type>(file, slice, position);
+        let arrays = || self.decode::<ByteArrayType>(file, slice, position);
         Ok(match column.kind {
             ColumnKind::Unsigned => {
                 let numbers = integers()?.into_iter().map(i64::cast_unsigned);
@@ -90,7 +113,7 @@ impl Footer {
             }
             ColumnKind::Signed => Some(integers()?.into_iter().map(Value::Signed).collect()),
             ColumnKind::Wide => {
-                let decimals = self.decode::<FixedLenByteArrayType>(file, group, position)?;
+                let decimals = self.decode::<FixedLenByteArrayType>(file, slice, position)?;
                 decimals.iter().map(|bytes| wide(bytes.data())).collect()
             }
             ColumnKind::Text => arrays()?.iter().map(text).collect(),
@@ -104,38 +127,76 @@ impl Footer {
     fn decode<T: DataType>(
         &self,
         file: &File,
-        group: &Group,
+        slice: &Slice,
         position: usize,
     ) -> Result<Vec<T::T>> {
-        let (offset, length) = group.chunks[position];
-        let bytes = file.get_bytes(offset, usize::try_from(length)?)?;
+        let Location { offset, length, skipped } = slice.columns[position];
+        let bytes = file.get_bytes(offset, length as usize)?;
         let column = self.schema.column(position);
         let chunk = ColumnChunkMetaData::builder(column.clone())
-            .set_compression(compression())
+            .set_compression(Compression::ZSTD(ZstdLevel::default()))
             .set_data_page_offset(0)
-            .set_total_compressed_size(length.cast_signed())
+            .set_total_compressed_size(length.into())
             .build()?;
-        let pages = SerializedPageReader::new(Arc::new(bytes), &chunk, group.rows, None)?;
+        let rows = skipped as usize + slice.rows;
+        let pages = SerializedPageReader::new(Arc::new(bytes), &chunk, rows, None)?;
         let mut reader = get_typed_column_reader::<T>(get_column_reader(column, Box::new(pages)));
-        let mut values = Vec::with_capacity(group.rows);
-        reader.read_records(group.rows, None, None, &mut values)?;
+        reader.skip_records(skipped as usize)?;
+        let mut values = Vec::with_capacity(slice.rows);
+        reader.read_records(slice.rows, None, None, &mut values)?;
         Ok(values)
     }
 }
 
-impl Group {
-    fn from_metadata(group: &RowGroupMetaData) -> Result<Self> {
-        let key_max = match group.column(0).statistics() {
-            Some(Statistics::Int64(statistics)) => statistics.max_opt().copied(),
-            _ => None,
+fn slices_of(group: &RowGroupMetaData, index: &RowGroupPageIndex) -> Result<Vec<Slice>> {
+    let starts = match (index.page_locations(0), index.column_index(0)) {
+        (Some(pages), Some(ColumnIndexMetaData::INT64(keys))) => {
+            let pages = pages.iter().enumerate();
+            Vec::from_iter(pages.map(|(at, page)| (page.first_row_index, keys.max_value(at))))
+        }
+        _ => match group.column(0).statistics() {
+            Some(Statistics::Int64(statistics)) => vec![(0, statistics.max_opt())],
+            _ => vec![(0, None)],
+        },
+    };
+    let mut slices = Vec::new();
+    for (number, (first, key_max)) in starts.iter().enumerate() {
+        let rows = *first..starts.get(number + 1).map_or(group.num_rows(), |next| next.0);
+        let locate = |(position, chunk)| {
+            let pages = index.page_locations(position).map_or(&[][..], Vec::as_slice);
+            locate(chunk, pages, &rows)
         };
         let no_statistics = || ParquetError::General("a row group has no statistics".into());
-        Ok(Self {
-            rows: usize::try_from(group.num_rows())?,
+        slices.push(Slice {
+            rows: usize::try_from(rows.end - rows.start)?,
             key_max: key_max.ok_or_else(no_statistics)?.cast_unsigned(),
-            chunks: Vec::from_iter(group.columns().iter().map(|chunk| chunk.byte_range())),
-        })
+            columns: group.columns().iter().enumerate().map(locate).collect::<Result<_>>()?,
+        });
     }
+    Ok(slices)
+}
+
+/// Locates the pages with `rows`, or the whole column chunk if they depend on its dictionary.
+fn locate(
+    chunk: &ColumnChunkMetaData,
+    pages: &[PageLocation],
+    rows: &Range<i64>,
+) -> Result<Location> {
+    let pages = &pages[..pages.partition_point(|page| page.first_row_index < rows.end)];
+    let first = pages.iter().rfind(|page| page.first_row_index <= rows.start);
+    let (offset, length, first_row) = match first.zip(pages.last()) {
+        Some((first, last)) if chunk.dictionary_page_offset().is_none() => {
+            let end = last.offset + i64::from(last.compressed_page_size);
+            (
+                u64::try_from(first.offset)?,
+                u64::try_from(end - first.offset)?,
+                first.first_row_index,
+            )
+        }
+        _ => (chunk.byte_range().0, chunk.byte_range().1, 0),
+    };
+    let skipped = u32::try_from(rows.start - first_row)?;
+    Ok(Location { offset, length: u32::try_from(length)?, skipped })
 }
 
 fn wide(bytes: &[u8]) -> Option<Value> {

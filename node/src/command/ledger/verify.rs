@@ -99,8 +99,9 @@ fn stopped(config: &Config) -> NodeVerifier {
 }
 
 fn described(status: &ArchiveStatus, directory: &Path) -> String {
+    let notices = String::from_iter(status.notices.iter().map(|it| sanitize(it) + "\n"));
     if status.segments.is_empty() {
-        return "no history has been archived yet\n".into();
+        return format!("no history has been archived yet\n{notices}");
     }
     let mut rows = vec![["COIN", "SEGMENT", "MONTH", "STAGE", "BYTES"].map(String::from)];
     let mut problems = String::new();
@@ -114,5 +115,5 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
         ]);
         problems.extend(segment.problems.iter().map(|it| sanitize(it) + "\n"));
     }
-    format!("directory {}\n{}{problems}", directory.display(), table(&rows))
+    format!("directory {}\n{}{problems}{notices}", directory.display(), table(&rows))
 }
