@@ -140,6 +140,8 @@ paths! {
         RewindTime => Node, Terms;
         AddCoin => Node, Routing;
         MoveWallet => Node, Routing;
+        InviteNode => Node, Control;
+        RedeemNodeInvitation => Node, Control;
         SetBranding => Operator(Owner), Neutral;
 
         CreditShares => Node, Transfer;

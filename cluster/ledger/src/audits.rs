@@ -58,6 +58,8 @@ pub enum Change {
     /// The new settings.
     Settings(Box<Settings>),
     Branding(row::BrandingChanged),
+    /// An invitation for a node was created or redeemed.
+    NodeInvitation(row::NodeInvitationAudit),
     Paused,
     Resumed,
     TokenCreated {
@@ -244,6 +246,7 @@ fn read(change: Row) -> Result<Change> {
     Ok(match change {
         Row::Settings(settings) => Change::Settings(Box::new(settings)),
         Row::BrandingChanged(change) => Change::Branding(change),
+        Row::NodeInvitation(invitation) => Change::NodeInvitation(invitation),
         Row::Paused(true) => Change::Paused,
         Row::Paused(false) => Change::Resumed,
         Row::TokenMade(created) => {

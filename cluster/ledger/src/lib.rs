@@ -35,6 +35,7 @@
 //! | `users`, `groups`, `notifications`, `operators` | User accounts, worker groups, notifications and roles |
 //! | `archive` | Replaces old months with summaries, and lets views read them from the archive (`docs/internals/pruning.md`) |
 //! | `wallet_move` | Replaces a coin's own address once no payout of the former wallet can execute |
+//! | `node_invitations` | Single-use invitations with which nodes join the cluster |
 //!
 //! # Coins
 //!
@@ -92,6 +93,7 @@ pub mod archive;
 mod audits;
 pub mod bans;
 pub mod branding;
+pub mod node_invitations;
 pub mod owners;
 mod restore;
 mod rewind;

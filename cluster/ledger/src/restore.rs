@@ -49,6 +49,7 @@ pub(crate) fn begin(draft: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcom
     }
     check_reason(&command.reason)?;
     users::invalidate_all_credentials(draft)?;
+    crate::node_invitations::drop_all(draft)?;
     notifications::outbox::reset_after_restore(draft)?;
     raise(draft, version, &command.reason)?;
     draft.in_each_coin(|draft| restore_coin(draft, &command.reason))?;

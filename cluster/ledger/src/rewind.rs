@@ -38,6 +38,11 @@ pub(crate) fn rewind(
     rewrite_one(ledger, key::finalized_version(), |version| {
         now.cap(&mut version.time_ms);
     })?;
+    rewrite_one(ledger, key::node_invitations(), |record| {
+        for invitation in &mut record.invitations {
+            now.shift(&mut invitation.created_at_ms, &mut invitation.expires_at_ms);
+        }
+    })?;
     ledger.put(key::rewound(), &row::Reference { number: now.0 });
     audit(ledger, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
     Ok(Outcome::Done)

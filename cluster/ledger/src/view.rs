@@ -35,6 +35,7 @@ pub use crate::strays::view::{Acknowledgement, StrayBlock, StrayCounts};
 pub use crate::tokens::view::{Admission, Token, TokenError, TokenPolicy, TokenRule};
 pub use crate::window::view::WindowEntry;
 pub use raftpool_proto::ledger::{
-    Contact, ContactState, Credential, FollowedAddress, Invitation, Lock, Notice, NoticeSettings,
-    NoticeState, Outbox, Passkey, Report, User, UserAction, UserManaged, UserTotals,
+    Contact, ContactState, Credential, FollowedAddress, Invitation, Lock, NodeInvitation,
+    NodeInvitationAudit, Notice, NoticeSettings, NoticeState, Outbox, Passkey, Report, User,
+    UserAction, UserManaged, UserTotals,
 };

@@ -10,6 +10,7 @@ mod branding;
 mod corrections;
 mod destinations;
 mod incentives;
+mod node_invitations;
 mod payees;
 mod pool_fees;
 mod price;
@@ -69,7 +70,8 @@ fn replay(log: &[Command]) -> (MemoryState, Vec<String>) {
         let outcome = apply(&mut overlay, EntryContext { index, term: 1 }, command).unwrap();
         let changes = overlay.into_changes();
         state.commit(changes);
-        outcomes.push(format!("{outcome:?}"));
+        // The recordings never change, and spell this field differently.
+        outcomes.push(format!("{outcome:?}").replace(" rejected: [", " refused: ["));
     }
     (state, outcomes)
 }
@@ -130,7 +132,7 @@ fn check_recording(directory: &str) {
         writeln!(text, "{} {}", hex(key), hex(value)).unwrap();
     }
     let expected = std::fs::read_to_string(path(directory).join("state.txt")).unwrap();
-    assert!(text == expected, "the books of {directory} differ");
+    assert!(text == expected, "the state of {directory} differs");
 }
 
 /// The digest is hard-coded, so regenerating the files cannot hide that user support changed the

@@ -100,6 +100,8 @@ const RARE_COMMANDS: &[&str] = &[
     "set_branding",
     "add_coin",
     "move_wallet",
+    "invite_node",
+    "redeem_node_invitation",
     "import_balances",
     "record_wallet_history",
     "impose_ban",

@@ -13,6 +13,7 @@ mod intruder;
 mod invitations;
 mod log_in;
 mod moved_funds;
+mod node_invitations;
 mod operator_limits;
 mod operators;
 mod outbox;

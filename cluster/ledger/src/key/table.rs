@@ -173,6 +173,7 @@ records! {
     EVENT [0x7a] Global event(id: u64) -> Fact;
     REPORT [0x7b] Global report(user: u64, subject: &[u8]) -> row::Report;
     INVITATIONS [0x7c] Global invitations() -> row::Invitations, given;
+    NODE_INVITATIONS [0x7d] Global node_invitations() -> row::NodeInvitations, given;
 
     CREDIT_HEAD [0x80] PerCoin credit_head() -> row::CreditHead, given;
     CREDIT [0x81] PerCoin credit(miner: u64, day: u64) -> row::Credit, given;

@@ -59,6 +59,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(super::payees::scenario());
     scenario.extend(super::approvals::scenario());
     scenario.push(super::branding::second_coin_headline());
+    scenario.extend(super::node_invitations::scenario());
     scenario
 }
 

@@ -445,6 +445,8 @@ export const audit = {
     funds_moved: "Funds moved",
     move_reversed: "Move reversed",
     time_rewound: "Ledger time rewound",
+    node_invited: "Node invited",
+    node_joined: "Node joined",
     price_set: "Manual price set",
     price_accepted: "Held price accepted",
     price_cleared: "Manual price cleared",

@@ -110,6 +110,8 @@ impl From<&view::Change> for ChangeKind {
             view::Change::PreferencesSet { .. } => Self::PreferencesSet,
             view::Change::Settings(_) => Self::SettingsChanged,
             view::Change::Branding(_) => Self::BrandingChanged,
+            view::Change::NodeInvitation(it) if it.node_id == 0 => Self::NodeInvited,
+            view::Change::NodeInvitation(_) => Self::NodeJoined,
             view::Change::Paused => Self::PayoutsPaused,
             view::Change::Resumed => Self::PayoutsResumed,
             view::Change::TokenCreated { .. } => Self::TokenMade,
@@ -192,6 +194,7 @@ fn about(change: &view::Change) -> Option<String> {
         | C::BlockDiscarded { hash } => Some(hex::encode(hash)),
         C::Branding(change) => Some(super::branding::summary(change)),
         C::FundsMoved(funds) => Some(move_summary(funds)),
+        C::NodeInvitation(invitation) => Some(invitation_summary(invitation)),
         C::BalancesImported(summary) => Some(format!("addresses: {}", summary.miners)),
         C::Gateway { summary, .. } => Some(summary.clone()),
         C::PriceSet(change) => change.price.as_ref().map(format_price),
@@ -217,6 +220,13 @@ fn about(change: &view::Change) -> Option<String> {
         }
         C::Settings(_) | C::Paused | C::Resumed | C::PayoutsReconciled { .. } => None,
     }
+}
+
+fn invitation_summary(invitation: &view::NodeInvitationAudit) -> String {
+    let view::NodeInvitationAudit { id, replaces_node_id, node_id, address } = invitation;
+    let joined = (*node_id != 0).then(|| format!(", node {node_id} at {address}"));
+    let replaces = (*replaces_node_id != 0).then(|| format!(", replaces node {replaces_node_id}"));
+    format!("invitation {id}{}{}", joined.unwrap_or_default(), replaces.unwrap_or_default())
 }
 
 fn move_summary(funds: &MoveFunds) -> String {

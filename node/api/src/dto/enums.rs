@@ -108,6 +108,8 @@ api_enums! {
         BalancesImported = "balances_imported",
         ImportUndone = "import_undone",
         TimeRewound = "time_rewound",
+        NodeInvited = "node_invited",
+        NodeJoined = "node_joined",
         GatewayChanged = "gateway_changed",
         PriceSet = "price_set",
         PriceAccepted = "price_accepted",

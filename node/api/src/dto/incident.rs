@@ -99,6 +99,7 @@ impl Incident {
             | Change::TokenRevoked { .. }
             | Change::TokenRequired { .. }
             | Change::Branding(_)
+            | Change::NodeInvitation(_)
             | Change::FundsMoved(_)
             | Change::BalancesImported(_)
             | Change::MoveReversed { .. }
