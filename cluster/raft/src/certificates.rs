@@ -11,22 +11,25 @@ mod store;
 mod tls;
 
 mod name;
+mod pinned;
 
 mod error;
 
-pub use authority::{CertificateAuthority, CertificateOptions};
+pub use authority::{CertificateAuthority, CertificateOptions, NodeKey};
 pub use error::CertificateError;
 pub use name::PeerName;
 pub(crate) use name::{PeerCertificate, extra_names};
+pub(crate) use pinned::pinned_client_config;
 pub use store::{CertificateStore, certified_name};
 
 /// The node's certificate, followed by any intermediates.
-const NODE_CERTIFICATE: &str = "node.pem";
-const NODE_KEY: &str = "node.key";
+pub const NODE_CERTIFICATE: &str = "node.pem";
+/// The node's private key.
+pub const NODE_KEY: &str = "node.key";
 /// The trusted CA certificates. There are several during a CA rotation.
-const AUTHORITY_CERTIFICATE: &str = "ca.pem";
+pub const AUTHORITY_CERTIFICATE: &str = "ca.pem";
 /// The CA's private key. It is stored in the CA directory, and next to the certificate of any node
 /// that signs renewals.
-pub(crate) const AUTHORITY_KEY: &str = "ca.key";
+pub const AUTHORITY_KEY: &str = "ca.key";
 /// The latest automatically renewed certificate and its key, stored in the data directory.
 const RENEWED: &str = "certificate.pem";

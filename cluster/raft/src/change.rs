@@ -84,7 +84,7 @@ impl RaftNode {
         self.confirm_members().await?;
         self.finish_joint().await?;
         match change {
-            Change::AddLearner(add) => self.add_here(add.node_id, add.address).await,
+            Change::AddLearner(add) => self.add_here(add).await,
             Change::Promote(promote) => {
                 self.promote_here(&promote.node_ids, promote.is_forced).await
             }
@@ -127,7 +127,8 @@ impl RaftNode {
         }
     }
 
-    async fn add_here(&self, node_id: u64, address: String) -> Result {
+    async fn add_here(&self, add: peer::AddLearner) -> Result {
+        let peer::AddLearner { node_id, address, is_invited, replaces_node_id } = add;
         if let Err(error) = address.parse::<PeerAddress>() {
             return rejected(error.to_string());
         }
@@ -140,9 +141,13 @@ impl RaftNode {
         let stored = self.stored_membership();
         let members = self.members_here();
         if let Some(known) = members.iter().find(|member| member.node_id == node_id) {
-            return self.add_existing(known, &address).await;
+            return match is_invited && known.address == address {
+                true => Ok(()),
+                false => self.add_existing(known, &address).await,
+            };
         }
-        if let Some(other) = members.iter().find(|member| member.address == address) {
+        if let Some(other) = members.iter().find(|it| it.holds_address(&address, replaces_node_id))
+        {
             let other = other.node_id;
             return rejected(format!("node {other} already uses address {address}"));
         }
@@ -154,13 +159,15 @@ impl RaftNode {
                 ids_up_to + 1
             ));
         }
-        let status = self.new_member_status((node_id, &address)).await?;
-        if has_own_log(node_id, &status) {
-            return rejected(format!(
-                "node {node_id} already has its own log: start it with an empty data directory"
-            ));
+        if !is_invited {
+            let status = self.new_member_status((node_id, &address)).await?;
+            if has_own_log(node_id, &status) {
+                return rejected(format!(
+                    "node {node_id} already has its own log: start it with an empty data directory"
+                ));
+            }
+            self.request_admission((node_id, &address)).await?;
         }
-        self.request_admission((node_id, &address)).await?;
         let node = PoolNode { peer_address: address, ..PoolNode::default() };
         let change = ChangeMembers::AddNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await

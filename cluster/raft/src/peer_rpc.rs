@@ -25,6 +25,12 @@ pub trait PeerService: Send + Sync + 'static {
         from_node: u64,
         request: Bytes,
     ) -> BoxFuture<'_, Result<Bytes, String>>;
+
+    /// Handles the request of an anonymous host that wants to join. `None` closes the connection
+    /// without a response.
+    fn handle_join(&self, _request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(async { None })
+    }
 }
 
 /// The status that a node reports about itself.

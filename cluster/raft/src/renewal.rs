@@ -32,6 +32,8 @@ const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Debug, Default)]
 pub(crate) struct Renewal {
     problem: Mutex<Option<String>>,
+    /// Why this node cannot use the CA that it holds.
+    authority_problem: Mutex<Option<String>>,
 }
 
 /// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
@@ -52,6 +54,7 @@ pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
             None => CHECK_INTERVAL,
         };
         *node.renewal.problem.lock() = problem;
+        *node.renewal.authority_problem.lock() = node.authority().err();
     }
 }
 
@@ -59,6 +62,36 @@ impl RaftNode {
     /// Returns the reason why a due renewal failed.
     pub(crate) fn renewal_problem(&self) -> Option<String> {
         self.renewal.problem.lock().clone()
+    }
+
+    /// Returns why this node cannot use the CA that it holds, which is known long before a renewal
+    /// is due.
+    pub fn authority_problem(&self) -> Option<String> {
+        self.renewal.authority_problem.lock().clone()
+    }
+
+    /// Loads the cluster's CA, or returns `None` if this node does not hold it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the CA cannot be read or belongs to another cluster.
+    pub fn authority(&self) -> Result<Option<CertificateAuthority>, String> {
+        let directory = self.config.peers.as_ref().and_then(|peers| {
+            let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
+            let fallback = has_key.then_some(&peers.certificates);
+            peers.authority.as_ref().or(fallback)
+        });
+        let Some(directory) = directory else {
+            return Ok(None);
+        };
+        let id = self.config.identity.node_id;
+        let failed = |reason: String| format!("node {id} cannot use the CA: {reason}");
+        let authority = CertificateAuthority::load(directory)
+            .map_err(|error| failed(crate::error::chain(&error)))?;
+        match authority.cluster_id() == self.config.identity.cluster_id {
+            true => Ok(Some(authority)),
+            false => Err(failed("it belongs to another cluster".to_owned())),
+        }
     }
 
     fn is_renewal_due(&self, certificates: &CertificateStore) -> bool {
@@ -123,25 +156,13 @@ impl RaftNode {
         public_key: &[u8],
         dns_names: Vec<String>,
     ) -> Result<String, String> {
-        let directory = self.config.peers.as_ref().and_then(|peers| {
-            let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
-            let fallback = has_key.then_some(&peers.certificates);
-            peers.authority.as_ref().or(fallback)
-        });
-        let (Some(directory), Some(clock)) = (directory, &self.config.clock) else {
+        let (Some(authority), Some(clock)) = (self.authority()?, &self.config.clock) else {
             return Err(
                 "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
             );
         };
-        let id = self.config.identity.node_id;
-        let failed = |reason: String| format!("node {id} cannot use the CA: {reason}");
-        let authority = CertificateAuthority::load(directory)
-            .map_err(|error| failed(crate::error::chain(&error)))?;
-        if authority.cluster_id() != self.config.identity.cluster_id {
-            return Err(failed("it belongs to another cluster".to_owned()));
-        }
         let signed = authority.renew(node_id, public_key, dns_names, clock.now_ms());
-        let certificate = signed.map_err(|error| failed(crate::error::chain(&error)))?;
+        let certificate = signed.map_err(|error| crate::error::chain(&error))?;
         tracing::info!(for_node = node_id, "signed a certificate");
         Ok(certificate)
     }

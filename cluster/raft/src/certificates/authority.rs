@@ -43,6 +43,43 @@ impl Default for CertificateOptions {
     }
 }
 
+/// A node's private key, generated on the node's own host.
+pub struct NodeKey(KeyPair);
+
+impl NodeKey {
+    /// # Errors
+    ///
+    /// Fails if the system provides no randomness.
+    pub fn generate() -> Result<Self, CertificateError> {
+        KeyPair::generate().map(Self).map_err(CertificateError::generate("the node key"))
+    }
+
+    /// Returns the public key as DER.
+    pub fn public_key(&self) -> Vec<u8> {
+        self.0.subject_public_key_info()
+    }
+
+    /// Writes the key, its certificate, the CA certificates and optionally the CA key, all PEM.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a file cannot be written.
+    pub fn install(
+        &self,
+        directory: &Path,
+        certificate: &str,
+        authority: &str,
+        authority_key: Option<&str>,
+    ) -> Result<(), CertificateError> {
+        create_directory(directory)?;
+        let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
+        put(NODE_KEY, &self.0.serialize_pem(), 0o600)?;
+        put(NODE_CERTIFICATE, certificate, 0o644)?;
+        put(AUTHORITY_CERTIFICATE, authority, 0o644)?;
+        authority_key.map_or(Ok(()), |key| put(AUTHORITY_KEY, key, 0o600))
+    }
+}
+
 /// Signs the node certificates of one cluster. Anyone with its key can impersonate any node.
 pub struct CertificateAuthority {
     cluster_id: [u8; 16],
@@ -110,6 +147,13 @@ impl CertificateAuthority {
         self.cluster_id
     }
 
+    /// Returns the BLAKE3 hash of the CA certificate, which an invitation pins.
+    pub fn fingerprint(&self) -> [u8; 32] {
+        // `load` has already parsed the certificate.
+        let pem = x509_parser::pem::parse_x509_pem(self.certificate.as_bytes());
+        super::pinned::fingerprint(&pem.map(|(_, pem)| pem.contents).unwrap_or_default())
+    }
+
     /// Like [`issue_with`](Self::issue_with), with the default validity and the given additional
     /// DNS names.
     pub fn issue(
@@ -139,13 +183,9 @@ impl CertificateAuthority {
         options: &CertificateOptions,
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let key = KeyPair::generate().map_err(CertificateError::generate("the node key"))?;
-        let created = self.sign(node_id, &key, options, now_ms)?;
-        create_directory(directory)?;
-        let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
-        put(NODE_KEY, &key.serialize_pem(), 0o600)?;
-        put(NODE_CERTIFICATE, &created, 0o644)?;
-        put(AUTHORITY_CERTIFICATE, &self.certificate, 0o644)
+        let key = NodeKey::generate()?;
+        let created = self.sign(node_id, &key.0, options, now_ms)?;
+        key.install(directory, &created, &self.certificate, None)
     }
 
     /// Writes the CA key next to a node's certificate, so that the node can sign renewals.
@@ -157,7 +197,11 @@ impl CertificateAuthority {
     ///
     /// `public_key` is DER-encoded, and `dns_names` are the additional names of the node's previous
     /// certificate.
-    pub(crate) fn renew(
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or a name is invalid.
+    pub fn renew(
         &self,
         node_id: u64,
         public_key: &[u8],
@@ -227,8 +271,9 @@ fn create_directory(path: &Path) -> Result<(), CertificateError> {
 /// Atomically replaces the file at `path` with `content`.
 ///
 /// The owner and group read access are copied from the replaced file, or else from the node key
-/// next to it. Without either, the file gets the directory's owner. All other permissions come from
-/// `mode`.
+/// next to it. Without either, the file gets the directory's owner, and is readable by the
+/// directory's group if only that group has access to the directory. All other permissions come
+/// from `mode`.
 pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), CertificateError> {
     let temporary = path.with_extension("tmp");
     match fs::remove_file(&temporary) {
@@ -266,7 +311,8 @@ fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
             changed => changed?,
         }
     }
-    let group_read = sibling.map_or(0, |sibling| sibling.mode() & 0o040);
+    let is_shared_with_group = sibling.is_some() || template.mode() & 0o007 == 0;
+    let group_read = if is_shared_with_group { template.mode() & 0o040 } else { 0 };
     file.set_permissions(fs::Permissions::from_mode(mode | group_read))
 }
 
@@ -275,6 +321,21 @@ mod tests {
     use super::*;
 
     const NOW_MS: u64 = 1_800_000_000_000;
+
+    #[test]
+    fn new_keys_are_readable_by_the_group_that_has_the_directory_to_itself() {
+        for (directory_mode, key_mode) in [(0o750, 0o640), (0o755, 0o600), (0o700, 0o600)] {
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path();
+            fs::set_permissions(path, fs::Permissions::from_mode(directory_mode)).unwrap();
+            let authority = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
+            authority.issue(path, 1, &[], NOW_MS).unwrap();
+            for key in [AUTHORITY_KEY, NODE_KEY] {
+                let mode = fs::metadata(path.join(key)).unwrap().mode();
+                assert_eq!(mode & 0o777, key_mode, "{key} in {directory_mode:o}");
+            }
+        }
+    }
 
     #[test]
     fn authority_is_created_once_and_keys_are_owner_only() {

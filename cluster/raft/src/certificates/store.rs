@@ -18,6 +18,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
 use super::name::{PeerName, extra_names, valid_from_ms};
+use super::pinned::enrollment_server_config;
 use super::tls::tls_configs;
 use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authority};
 use crate::Identity;
@@ -51,6 +52,8 @@ pub(crate) struct Material {
     /// Incremented on every reload.
     pub(crate) generation: u64,
     pub(crate) server: Arc<ServerConfig>,
+    /// For joining hosts, which have no certificate yet.
+    pub(crate) enrollment: Arc<ServerConfig>,
     pub(crate) client: Arc<ClientConfig>,
     node_from_ms: u64,
     node_expires_at_ms: u64,
@@ -242,14 +245,15 @@ impl Material {
             authority_expires_at_ms = authority_expires_at_ms.min(expires);
         }
         let node_expires_at_ms = expires_at_ms(&node);
+        let mismatch = |source| CertificateError::Mismatch { directory: directory.clone(), source };
+        let enrollment = enrollment_server_config([&chain[..], &trusted].concat(), &private_key);
         let configs = tls_configs(&chain, &private_key, trusted, source.clock.clone());
-        let (server, client) = configs.map_err(|source| CertificateError::Mismatch {
-            directory: directory.clone(),
-            source,
-        })?;
+        let (server, client) = configs.map_err(mismatch)?;
+        let enrollment = enrollment.map_err(|error| mismatch(error.into()))?;
         Ok(Self {
             generation,
             server: Arc::new(server),
+            enrollment: Arc::new(enrollment),
             client: Arc::new(client),
             node_from_ms: valid_from_ms(&node),
             node_expires_at_ms,
