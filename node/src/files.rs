@@ -139,7 +139,7 @@ pub(crate) fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
     file.finish()
 }
 
-fn parent_directory(path: &Path) -> &Path {
+pub(crate) fn parent_directory(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => Path::new("."),

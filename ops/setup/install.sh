@@ -60,7 +60,10 @@ make_folders() {
   install -d -m 0755 "$destdir/etc/raftpool"
   install -d -m 0750 "$destdir/etc/raftpool/certificates"
   install -d -m 0700 "$destdir/etc/raftpool/secrets"
-  [ -n "$destdir" ] || chown root:raftpool /etc/raftpool/certificates
+  [ -z "$destdir" ] || return 0
+  chown root:raftpool /etc/raftpool/certificates
+  # systemd would create it at the first start, but commands identify the node's user by its owner.
+  [ -d /var/lib/raftpool ] || install -d -m 0700 -o raftpool -g raftpool /var/lib/raftpool
 }
 
 # A [backup] command in the configuration may contain credentials, so only root and the node may
@@ -102,13 +105,8 @@ put_once 0600 "$temporary/wallet-password" /etc/raftpool/secrets/wallet-password
 
 [ -n "$destdir" ] || systemctl daemon-reload
 cat <<'TEXT'
-install: done. Next steps:
-  1. Edit /etc/raftpool/raftpool.toml.
-  2. Write the wallet's password to /etc/raftpool/secrets/wallet-password.
-  3. Copy the node's certificates to /etc/raftpool/certificates, readable by the group raftpool.
-  4. Check the configuration (omit the variable if there is no [wallet] section):
-       RAFTPOOL__WALLET__PASSWORD_FILE=/etc/raftpool/secrets/wallet-password \
-         raftpool config check /etc/raftpool/raftpool.toml
-  5. Start the node:
-       systemctl enable --now raftpool
+install: done. For the first node of a pool, this command prints the remaining steps:
+  raftpool config init single --pool-address ADDRESS --wallet URL --output /etc/raftpool/raftpool.toml
+To join a running pool, create an invitation there with `raftpool cluster invite`, and run:
+  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION
 TEXT

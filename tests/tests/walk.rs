@@ -2,9 +2,9 @@
 //! binary.
 //!
 //! Only the values that the page tells the reader to replace are substituted: addresses, the
-//! network, and the destination directory of `scp`.
+//! network, the wallet's password and the invitations.
 
-use std::os::unix::fs::PermissionsExt;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -21,16 +21,6 @@ use tokio::process::{Child, Command};
 const NODES: u8 = 3;
 /// Timeout for one code block.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(120);
-/// A replacement for `scp`. Each host's home is a local directory.
-const FAKE_SCP: &str = r#"#!/bin/sh
-set -e
-while [ $# -gt 1 ]; do
-  case $1 in -*) options="$options $1" ;; *) files="$files $1" ;; esac
-  shift
-done
-host=${1%%.*} path=${1#*:}
-cp $options $files "$WALK_HOMES/$host/$path"
-"#;
 
 /// A code block from the page, and the host on which it runs.
 struct Block {
@@ -69,13 +59,15 @@ struct Walkthrough {
     home: PathBuf,
     network: SimulatedNetwork,
     /// Background processes, which are killed when the walkthrough is dropped.
-    background: Vec<Child>,
+    background: BTreeMap<String, Child>,
+    /// The invitations that were printed and not used yet.
+    invitations: VecDeque<String>,
 }
 
 impl Walkthrough {
     async fn start(hosts: Hosts, home: &Path) -> Result<Self> {
         let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
-        for location in ["node-1", "node-2", "node-3", "workstation", "bin"] {
+        for location in ["node-1", "node-2", "node-3", "workstation"] {
             std::fs::create_dir_all(home.join(location))?;
         }
         let network = SimulatedNetwork::start(home, &options).await?;
@@ -84,24 +76,23 @@ impl Walkthrough {
             .map(|id| format!("{} node-{id}.pool.example\n", hosts.host(id).ip))
             .collect();
         std::fs::write(home.join("hosts"), format!("127.0.0.1 localhost\n{names}"))?;
-        let scp = home.join("bin/scp");
-        std::fs::write(&scp, FAKE_SCP)?;
-        std::fs::set_permissions(&scp, std::fs::Permissions::from_mode(0o755))?;
         std::fs::copy(
             repository().join("ops/prometheus/raftpool.rules.yml"),
             home.join("workstation/raftpool.rules.yml"),
         )?;
-        Ok(Self { hosts, home: home.to_owned(), network, background: Vec::new() })
+        let (background, invitations) = Default::default();
+        Ok(Self { hosts, home: home.to_owned(), network, background, invitations })
     }
 
     /// Substitutes the values that a reader would fill in on a node.
-    fn substitute(&self, script: &str, node: Option<u64>) -> String {
+    fn substitute(&self, script: &str) -> String {
         let replaced = [
-            ("NETWORK=mainnet", "NETWORK=devnet".to_owned()),
+            ("mainnet", "devnet".to_owned()),
+            ("RPC PASSWORD", "secret".to_owned()),
             ("xel:YOURADDRESS", self.network.addresses.pool_address.clone()),
-            ("http://127.0.0.1:8080\n", format!("{}\n", self.network.addresses.daemon)),
-            ("http://127.0.0.1:8081\n", format!("{}\n", self.network.addresses.wallet)),
-            ("NODE=1", format!("NODE={}", node.unwrap_or(0))),
+            ("http://127.0.0.1:8080", self.network.addresses.daemon.clone()),
+            ("http://127.0.0.1:8081", self.network.addresses.wallet.clone()),
+            ("INVITATION", self.invitations.front().cloned().unwrap_or_default()),
             ("192.0.2.1", self.hosts.host(1).ip.to_string()),
             ("192.0.2.2", self.hosts.host(2).ip.to_string()),
             ("192.0.2.3", self.hosts.host(3).ip.to_string()),
@@ -137,9 +128,8 @@ impl Walkthrough {
         let path = std::env::var("PATH").unwrap_or_default();
         command
             .args(["sh", "-c", &wrapper])
-            .arg(self.substitute(script, node))
-            .env("PATH", format!("{}:{programs}:{path}", self.home.join("bin").display()))
-            .env("WALK_HOMES", &self.home)
+            .arg(self.substitute(script))
+            .env("PATH", format!("{programs}:{path}"))
             .current_dir(self.home.join(location))
             .stdin(Stdio::null())
             .kill_on_drop(true);
@@ -151,9 +141,17 @@ impl Walkthrough {
         if block.is_background {
             let log = std::fs::File::create(self.home.join(location).join("node.log"))?;
             command.stdout(log.try_clone()?).stderr(log);
-            // The hosts share busy cores, and the page's checks run once and fail during an election.
-            command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
-            self.background.push(command.spawn().context("start a node")?);
+            if let Some(mut running) = self.background.remove(location) {
+                running.kill().await?;
+                std::fs::remove_file(self.home.join(location).join("data/admin.sock"))?;
+                // The hosts share busy cores, and the page's checks fail during an election. The
+                // joining nodes inherit this value.
+                command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
+            }
+            if block.script.contains("INVITATION") {
+                self.invitations.pop_front();
+            }
+            self.background.insert(location.into(), command.spawn().context("start a node")?);
             return Ok(());
         }
         let output = tokio::time::timeout(BLOCK_TIMEOUT, command.output());
@@ -162,22 +160,27 @@ impl Walkthrough {
         let stderr = String::from_utf8_lossy(&output.stderr);
         println!("--- {location}: {}\n{stdout}{stderr}", block.script.trim());
         ensure!(output.status.success(), "{location}: {}", output.status);
+        let invitations = stdout.lines().filter(|line| line.starts_with("raftpool1-"));
+        self.invitations.extend(invitations.map(str::to_owned));
         Ok(())
     }
 
     /// Waits after a node was started or the cluster was formed, as a reader would before typing
     /// the next command.
     async fn wait_until_ready(&self, block: &Block) -> Result<()> {
-        let check = if block.is_background {
-            "test -S data/admin.sock"
-        } else if block.script.contains("cluster promote") {
-            "curl --fail --silent http://127.0.0.1:8001/readyz?for=stratum && \
-             raftpool cluster status raftpool.toml && raftpool cluster check raftpool.toml && \
-             test \"$(dig +short +time=1 @127.0.0.1 mine.pool.example A | wc -l)\" = 3"
-        } else {
-            return Ok(());
+        let (check, locations) = match (block.is_background, block.location.as_str()) {
+            (false, _) => return Ok(()),
+            (true, "node-1") => ("raftpool pool show raftpool.toml", 1..=1),
+            (true, "node-2") => ("grep 'together with the next node' node.log", 2..=2),
+            (true, _) => (
+                "grep 'node 3 has joined and is a voter' ../node-3/node.log && \
+                 curl --fail --silent http://127.0.0.1:8001/readyz?for=stratum && \
+                 raftpool cluster status raftpool.toml && raftpool cluster check raftpool.toml && \
+                 test \"$(dig +short +time=1 @127.0.0.1 mine.pool.example A | wc -l)\" = 3",
+                1..=NODES,
+            ),
         };
-        for id in 1..=NODES {
+        for id in locations {
             let location = format!("node-{id}");
             let ready = wait::until(check, DEADLINE, || async {
                 let output = self.command(&location, check)?.output().await?;

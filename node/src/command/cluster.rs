@@ -2,6 +2,8 @@
 
 mod certificates;
 mod force_new;
+mod invite;
+mod join;
 mod members;
 mod status;
 
@@ -9,10 +11,12 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 
-use super::examples;
+use super::{TestHooksLoader, examples};
 use crate::arguments::{NodeArgs, QueryArgs};
 use certificates::{AuthorityCommand, IssueArgs};
 use force_new::ForceNewArgs;
+use invite::InviteArgs;
+use join::JoinArgs;
 use members::{
     AddArgs, FinalizeArgs, PromoteArgs, RemoveArgs, ReplaceArgs, RevokeArgs, SetTimeArgs,
     TransferArgs,
@@ -20,12 +24,29 @@ use members::{
 
 /// Bootstrap a cluster, show its status and change its membership
 ///
-/// Except for the certificate commands and `force-new`, these commands connect to the running node
+/// To add or replace a node, use `invite` and `join`. Except for `join`, the certificate commands
+/// and `force-new`, these commands connect to the running node
 /// that the configuration file describes, through the admin socket (`admin.sock` in its data
 /// directory). Only the node's user and root have access. Any node accepts any command, and every
 /// command is safe to repeat. A change that would cost the cluster its quorum is rejected.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
+    /// Print an invitation with which one new node can join
+    ///
+    /// The invitation works once, expires, and is recorded in the audit log. Keep it secret: the
+    /// new node receives the CA key, the configuration and the credentials that it names. On a
+    /// standalone node, the command first creates a CA and adds a [cluster] section to the
+    /// configuration; that node must then be restarted once.
+    #[command(after_help = examples::CLUSTER_INVITE)]
+    Invite(InviteArgs),
+    /// Join a cluster with an invitation, and start the node
+    ///
+    /// Run this on the new host. It obtains a node ID, a certificate and the cluster's
+    /// configuration. For /etc/raftpool/raftpool.toml, it then enables the systemd service and waits
+    /// until the node has joined; for any other file, it runs the node in the foreground. The node
+    /// becomes a voter once it has caught up and the number of voters stays odd.
+    #[command(after_help = examples::CLUSTER_JOIN)]
+    Join(JoinArgs),
     /// Manage the certificate authority (CA) of a cluster
     #[command(subcommand)]
     Ca(AuthorityCommand),
@@ -110,22 +131,28 @@ pub(crate) enum ClusterCommand {
     Check(QueryArgs),
 }
 
-pub(super) async fn execute(command: &ClusterCommand) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(
+    command: &ClusterCommand,
+    load_hooks: TestHooksLoader,
+) -> anyhow::Result<ExitCode> {
+    let runtime = super::runtime()?;
     match command {
+        ClusterCommand::Invite(args) => runtime.block_on(invite::execute(args))?,
+        ClusterCommand::Join(args) => return join::execute(args, &runtime, load_hooks),
         ClusterCommand::Ca(command) => certificates::create_authority(command)?,
         ClusterCommand::Issue(args) => certificates::issue(args)?,
         ClusterCommand::ForceNew(args) => force_new::execute(args)?,
-        ClusterCommand::Init(args) => members::init(args).await?,
-        ClusterCommand::Add(args) => members::add(args).await?,
-        ClusterCommand::Promote(args) => members::promote(args).await?,
-        ClusterCommand::Replace(args) => members::replace(args).await?,
-        ClusterCommand::Remove(args) => members::remove(args).await?,
-        ClusterCommand::Transfer(args) => members::transfer(args).await?,
-        ClusterCommand::Revoke(args) => members::revoke(args).await?,
-        ClusterCommand::Finalize(args) => members::finalize(args).await?,
-        ClusterCommand::SetTime(args) => members::set_time(args).await?,
-        ClusterCommand::Status(args) => return status::status(args).await,
-        ClusterCommand::Check(args) => return status::check(args).await,
+        ClusterCommand::Init(args) => runtime.block_on(members::init(args))?,
+        ClusterCommand::Add(args) => runtime.block_on(members::add(args))?,
+        ClusterCommand::Promote(args) => runtime.block_on(members::promote(args))?,
+        ClusterCommand::Replace(args) => runtime.block_on(members::replace(args))?,
+        ClusterCommand::Remove(args) => runtime.block_on(members::remove(args))?,
+        ClusterCommand::Transfer(args) => runtime.block_on(members::transfer(args))?,
+        ClusterCommand::Revoke(args) => runtime.block_on(members::revoke(args))?,
+        ClusterCommand::Finalize(args) => runtime.block_on(members::finalize(args))?,
+        ClusterCommand::SetTime(args) => runtime.block_on(members::set_time(args))?,
+        ClusterCommand::Status(args) => return runtime.block_on(status::status(args)),
+        ClusterCommand::Check(args) => return runtime.block_on(status::check(args)),
     }
     Ok(ExitCode::SUCCESS)
 }

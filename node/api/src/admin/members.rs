@@ -20,7 +20,7 @@ pub(super) async fn status(
 }
 
 /// `POST /admin/v1/cluster/init`, `add`, `promote`, `replace`, `remove`, `transfer`, `revoke`,
-/// `finalize` and `set-time`
+/// `finalize`, `set-time`, `invite` and `join-status`
 pub(super) async fn change(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
@@ -30,6 +30,7 @@ pub(super) async fn change(
     let MemberRequest { author, change } = parse_body(body)?;
     let author = match &change {
         MemberChange::Finalize { is_check: false, reason }
+        | MemberChange::Invite { reason, .. }
         | MemberChange::SetTime { reason, .. } => Author::new(author, reason, peer)?,
         _ => Author::without_reason(author, peer)?,
     };
@@ -42,13 +43,18 @@ pub(super) async fn change(
         return Err(Problem::new(problem::BAD_BODY, detail));
     }
     let Author { name, uid, .. } = author;
-    tracing::info!(author = name, uid, ?change, "membership change requested");
+    let is_change = change != MemberChange::JoinStatus;
+    if is_change {
+        tracing::info!(author = name, uid, ?change, "membership change requested");
+    }
     let (is_done, detail) = match admin.control.change(change, name.clone()).await {
         Ok(MemberChangeStatus::Done(detail)) => (true, detail),
         Ok(MemberChangeStatus::InProgress(detail)) => (false, detail),
         Err(rejection) => return Err(problem_of(rejection)),
     };
-    tracing::info!(author = name, uid, is_done, detail, "membership change processed");
+    if is_change {
+        tracing::info!(author = name, uid, is_done, detail, "membership change processed");
+    }
     Ok(Json(MemberChangeResponse { is_done, detail }))
 }
 

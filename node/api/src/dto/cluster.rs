@@ -271,6 +271,19 @@ pub enum MemberChange {
         /// The node's peer address.
         address: String,
     },
+    /// Records an invitation with which one node can join.
+    Invite {
+        /// BLAKE3 hash of the invitation's secret, in hexadecimal.
+        hash: String,
+        lifetime_ms: u64,
+        /// The voter that the new node replaces.
+        #[serde(default)]
+        replaces_node_id: Option<u64>,
+        /// One line, recorded in the ledger.
+        reason: String,
+    },
+    /// Reports how far the receiving node has joined, and changes nothing.
+    JoinStatus,
     /// Promotes learners to voters.
     Promote {
         node_ids: Vec<u64>,
@@ -322,6 +335,8 @@ impl MemberChange {
         match self {
             Self::Init => "init",
             Self::Add { .. } => "add",
+            Self::Invite { .. } => "invite",
+            Self::JoinStatus => "join-status",
             Self::Promote { .. } => "promote",
             Self::Replace { .. } => "replace",
             Self::Remove { .. } => "remove",

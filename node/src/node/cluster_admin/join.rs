@@ -1,0 +1,342 @@
+//! Adds nodes that hold an invitation.
+//!
+//! The node that created an invitation redeems it and adds the new node as a learner. From there,
+//! whichever node leads admits and promotes the new node, based only on the ledger and the
+//! membership.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use raftpool_api::MemberChangeStatus;
+use raftpool_ledger::cluster::{ProposeError, read};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{InviteNode, RedeemNodeInvitation};
+use raftpool_ledger::node_invitations::find_redeemable;
+use raftpool_ledger::view::{LedgerView, NodeInvitation};
+use raftpool_ledger::{Cluster, Outcome, compose};
+use raftpool_raft::certificates::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY};
+use raftpool_raft::{ChangeError, Member, connect_to_peer};
+
+use super::ClusterAdmin;
+use crate::config::SharedConfig;
+use crate::formatting::error_chain;
+use crate::invitation::{Admission, JoinError, JoinRequest, JoinResponse, hash_of};
+use crate::system::now_ms;
+
+/// Interval at which the leader checks on joining nodes.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The membership change that makes joining nodes voters.
+#[derive(Debug, PartialEq, Eq)]
+enum Promotion {
+    Swap { old: u64, new: u64 },
+    Promote(Vec<u64>),
+}
+
+impl ClusterAdmin {
+    pub(super) async fn invite(
+        &self,
+        invite: InviteNode,
+        author: String,
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let replaced = invite.replaces_node_id;
+        if replaced != 0 && !is_voter(&self.raft.members().await, replaced) {
+            return Err(rejected(format!(
+                "node {replaced} is not a voter; only a voter can be replaced"
+            )));
+        }
+        // Retrying cannot help while the command version is not finalized.
+        self.commit(author, Body::InviteNode(invite), ChangeError::Rejected).await?;
+        Ok(MemberChangeStatus::Done("the invitation is recorded".into()))
+    }
+
+    /// Handles an anonymous host's request, and returns the encoded [`JoinResponse`].
+    pub(super) async fn handle_join(&self, request: &[u8]) -> Option<Vec<u8>> {
+        let response: JoinResponse = self.redeem(request).await.map_err(|error| {
+            tracing::info!(%error, "cannot admit a joining node");
+            match error {
+                ChangeError::Rejected(reason) => JoinError::Rejected(reason),
+                error => JoinError::Unavailable(error.to_string()),
+            }
+        });
+        serde_json::to_vec(&response).ok()
+    }
+
+    async fn redeem(&self, bytes: &[u8]) -> Result<Admission, ChangeError> {
+        let request: JoinRequest = serde_json::from_slice(bytes)
+            .map_err(|_| rejected("invalid request: run the same version on both hosts"))?;
+        let (hash, claim) = (hash_of(&request.secret), *blake3::hash(bytes).as_bytes());
+        let find = || {
+            let mut invitations = self.invitations()?;
+            let position = find_redeemable(&invitations, &hash, &claim, now_ms());
+            Ok::<_, ChangeError>(invitations.swap_remove(position.map_err(rejected)?))
+        };
+        // This check authenticates the caller, who must not cause any other work before it.
+        let invitation = find()?;
+        // Node IDs must enter the membership in ascending order.
+        let _redeeming = self.redeeming.lock().await;
+        self.raft.linearize().await.map_err(unavailable)?;
+        let members = self.raft.members().await;
+        self.check_candidate(&request, &invitation, &members).await?;
+        let authority = self.raft.authority().map_err(rejected)?;
+        let authority = authority.ok_or_else(|| rejected("the inviting node has no CA key"))?;
+        let admission = self.shared_files().map_err(|error| {
+            rejected(format!("the inviting node's configuration: {}", error_chain(&error)))
+        })?;
+
+        let redeem = RedeemNodeInvitation {
+            hash: hash.to_vec(),
+            claim: claim.to_vec(),
+            node_ids_up_to: self.raft.ids_up_to(),
+            address: request.address.clone(),
+        };
+        let author = format!("node {}", self.raft.identity().node_id);
+        self.commit(author, Body::RedeemNodeInvitation(redeem), ChangeError::NotLeader).await?;
+        let node_id = find()?.node_id;
+        self.raft.add_invited(node_id, &request.address, invitation.replaces_node_id).await?;
+        let certificate = authority.renew(node_id, &request.public_key, Vec::new(), now_ms());
+        tracing::info!(node = node_id, address = request.address, "invitation redeemed");
+        let others = members.into_iter().filter(|member| {
+            member.node_id != invitation.replaces_node_id && member.address != request.address
+        });
+        Ok(Admission {
+            node_id,
+            certificate: certificate.map_err(rejected)?,
+            peers: others.map(|member| member.address).collect(),
+            ..admission
+        })
+    }
+
+    /// Rejects a node that could not take part, before its invitation is used.
+    async fn check_candidate(
+        &self,
+        request: &JoinRequest,
+        invitation: &NodeInvitation,
+        members: &[Member],
+    ) -> Result<(), ChangeError> {
+        let finalized = self.raft.finalized_version().map_err(unavailable)?.version;
+        if request.command_version < finalized {
+            return Err(rejected(format!(
+                "the cluster needs command version {finalized}: install the cluster's release"
+            )));
+        }
+        let address = &request.address;
+        let mut others = members.iter().filter(|member| member.node_id != invitation.node_id);
+        if let Some(other) =
+            others.find(|it| it.holds_address(address, invitation.replaces_node_id))
+        {
+            let other = other.node_id;
+            return Err(rejected(format!(
+                "node {other} already uses address {address}; to replace that node, stop it and \
+                 create the invitation with `--replace {other}`"
+            )));
+        }
+        connect_to_peer(address).await.map(drop).map_err(|error| {
+            rejected(format!(
+                "the cluster cannot reach this host at {address}: {error}; check `--address` and \
+                 the firewall"
+            ))
+        })
+    }
+
+    /// Returns the part of an admission that is the same for every node.
+    fn shared_files(&self) -> anyhow::Result<Admission> {
+        let directory = self.certificates.as_ref().context("no [cluster] section")?;
+        let read = |name: &str| {
+            let path = directory.join(name);
+            std::fs::read_to_string(&path)
+                .with_context(|| format!("cannot read {}", path.display()))
+        };
+        // A key that the operator keeps in `cluster.ca_directory` stays on this host.
+        let has_key = directory.join(AUTHORITY_KEY).exists();
+        let pending = self.coins[1..].iter().filter(|coin| !coin.is_added());
+        let pending: Vec<_> = pending.map(|coin| coin.name().to_owned()).collect();
+        Ok(Admission {
+            node_id: 0,
+            certificate: String::new(),
+            peers: Vec::new(),
+            authority: read(AUTHORITY_CERTIFICATE)?,
+            authority_key: has_key.then(|| read(AUTHORITY_KEY)).transpose()?,
+            config: SharedConfig::read(&self.config_file, &pending)?,
+        })
+    }
+
+    /// Admits and promotes joining nodes while this node leads. Never returns.
+    pub(in crate::node) async fn finish_joins(self: Arc<Self>) {
+        loop {
+            tokio::time::sleep(INTERVAL).await;
+            if self.raft.leadership().is_leader()
+                && let Err(error) = self.advance_joins().await
+            {
+                tracing::debug!(%error, "cannot promote the joining nodes yet");
+            }
+        }
+    }
+
+    async fn advance_joins(&self) -> Result<(), ChangeError> {
+        let invitations = self.invitations()?;
+        let members = self.raft.members().await;
+        for (member, _) in joining(&members, &invitations) {
+            if member.matched_index.is_none()
+                && let Err(error) = self.raft.add_learner(member.node_id, &member.address).await
+            {
+                tracing::debug!(node = member.node_id, %error, "cannot admit a joining node yet");
+            }
+        }
+        let Some(promotion) = plan(&members, &self.ready(&members, &invitations).await) else {
+            return Ok(());
+        };
+        match &promotion {
+            Promotion::Swap { old, new } => self.raft.swap(*old, *new).await?,
+            Promotion::Promote(node_ids) => self.raft.promote(node_ids, false).await?,
+        }
+        tracing::info!(?promotion, "joining nodes are now voters");
+        Ok(())
+    }
+
+    /// Describes how far this node has joined. It is done once nothing more happens by itself.
+    pub(super) async fn join_status(&self) -> Result<MemberChangeStatus, ChangeError> {
+        let id = self.raft.identity().node_id;
+        let members = self.raft.members().await;
+        let waiting = |text: String| Ok(MemberChangeStatus::InProgress(text));
+        let Some(own) = members.iter().find(|member| member.node_id == id) else {
+            return waiting(format!("node {id} is waiting for the leader's log"));
+        };
+        if own.is_voter {
+            return Ok(MemberChangeStatus::Done(format!("node {id} has joined and is a voter")));
+        }
+        if let Some(lag) = own.lag.filter(|_| !own.has_caught_up()) {
+            return waiting(format!("node {id} is {lag} entries behind"));
+        }
+        let report = self.reporter.report();
+        if !report.serving {
+            return waiting(format!("node {id} is not serving yet: {}", report.waiting_reason));
+        }
+        let ready = self.ready(&members, &self.invitations()?).await;
+        if ready.iter().all(|it| it.node_id != id) || plan(&members, &ready).is_some() {
+            return waiting(format!("node {id} is waiting for the leader to promote it"));
+        }
+        Ok(MemberChangeStatus::Done(format!(
+            "node {id} has joined and serves miners; it becomes a voter together with the next \
+             node that joins, because an even number of voters tolerates no more failures"
+        )))
+    }
+
+    /// Returns the invitations of the learners that can become voters. A node must also serve
+    /// miners, because one with an unusable configuration exits right after it has caught up, and
+    /// would take the quorum with it.
+    async fn ready(
+        &self,
+        members: &[Member],
+        invitations: &[NodeInvitation],
+    ) -> Vec<NodeInvitation> {
+        let mut ready = Vec::new();
+        for (member, invitation) in joining(members, invitations) {
+            if member.is_responsive()
+                && member.has_caught_up()
+                && !member.is_stalled
+                && self.report_of(member).await.is_ok_and(|report| report.serving)
+            {
+                ready.push(invitation.clone());
+            }
+        }
+        ready
+    }
+
+    fn invitations(&self) -> Result<Vec<NodeInvitation>, ChangeError> {
+        read(&*self.raft, |state| LedgerView::new(state).node_invitations()).map_err(unavailable)
+    }
+
+    async fn commit(
+        &self,
+        author: String,
+        body: Body,
+        not_accepted: fn(String) -> ChangeError,
+    ) -> Result<(), ChangeError> {
+        match self.raft.propose(compose(author, now_ms(), body)).await.map(|done| done.outcome) {
+            Ok(Outcome::Rejected(rejection)) => Err(rejected(rejection)),
+            Ok(_) => Ok(()),
+            Err(ProposeError::NotAccepted(reason)) => Err(not_accepted(reason)),
+            Err(ProposeError::Unknown(reason) | ProposeError::Stopped(reason)) => {
+                Err(ChangeError::Unknown(reason))
+            }
+        }
+    }
+}
+
+/// Returns the learners that joined with an invitation.
+fn joining<'a>(
+    members: &'a [Member],
+    invitations: &'a [NodeInvitation],
+) -> Vec<(&'a Member, &'a NodeInvitation)> {
+    let learners = members.iter().filter(|member| !member.is_voter);
+    let invitation_of = |node_id| invitations.iter().find(|it| it.node_id == node_id);
+    learners.filter_map(|member| Some((member, invitation_of(member.node_id)?))).collect()
+}
+
+/// Chooses the next change. The number of voters never becomes even.
+fn plan(members: &[Member], ready: &[NodeInvitation]) -> Option<Promotion> {
+    if let Some(it) = ready.iter().find(|it| is_voter(members, it.replaces_node_id)) {
+        return Some(Promotion::Swap { old: it.replaces_node_id, new: it.node_id });
+    }
+    let voters = members.iter().filter(|member| member.is_voter).count();
+    let mut node_ids: Vec<_> = ready.iter().map(|it| it.node_id).collect();
+    if (voters + node_ids.len()).is_multiple_of(2) {
+        node_ids.pop();
+    }
+    (!node_ids.is_empty()).then_some(Promotion::Promote(node_ids))
+}
+
+fn is_voter(members: &[Member], node_id: u64) -> bool {
+    members.iter().any(|member| member.node_id == node_id && member.is_voter)
+}
+
+fn rejected(reason: impl ToString) -> ChangeError {
+    ChangeError::Rejected(reason.to_string())
+}
+
+fn unavailable(reason: impl ToString) -> ChangeError {
+    ChangeError::NotLeader(reason.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `ready` holds each ready learner's ID and the ID that it replaces.
+    fn plan_for(voters: u64, ready: &[(u64, u64)]) -> Option<Promotion> {
+        let voter = |node_id| Member {
+            node_id,
+            address: String::new(),
+            is_voter: true,
+            is_stalled: false,
+            is_leader: false,
+            matched_index: None,
+            lag: None,
+            since_contact_ms: None,
+        };
+        let invitation = |&(node_id, replaces_node_id): &(u64, u64)| NodeInvitation {
+            node_id,
+            replaces_node_id,
+            ..NodeInvitation::default()
+        };
+        plan(
+            &Vec::from_iter((1..=voters).map(voter)),
+            &Vec::from_iter(ready.iter().map(invitation)),
+        )
+    }
+
+    #[test]
+    fn promotion_never_leaves_an_even_number_of_voters() {
+        let promote = |node_ids: &[u64]| Some(Promotion::Promote(node_ids.to_vec()));
+        assert_eq!(plan_for(1, &[(2, 0)]), None);
+        assert_eq!(plan_for(1, &[(2, 0), (3, 0)]), promote(&[2, 3]));
+        assert_eq!(plan_for(1, &[(2, 0), (3, 0), (4, 0)]), promote(&[2, 3]));
+        assert_eq!(plan_for(2, &[]), None);
+        assert_eq!(plan_for(3, &[(4, 0)]), None);
+        assert_eq!(plan_for(3, &[(4, 0), (5, 3)]), Some(Promotion::Swap { old: 3, new: 5 }));
+        // The node that it was to replace has been removed in the meantime.
+        assert_eq!(plan_for(2, &[(4, 3)]), promote(&[4]));
+    }
+}
