@@ -53,8 +53,6 @@ pub struct ClusterOptions {
     pub has_clock_file: bool,
     /// Whether every node gets the CA key, as the manual recommends.
     pub renews_certificates: bool,
-    /// Seeds the jitter of slow links.
-    pub seed: u64,
     /// Runs each node on its own host. Requires `is_plain`.
     pub hosts: Option<Hosts>,
     /// The binary to run instead of the one built for the tests. Each node gets its own copy, which
@@ -81,7 +79,6 @@ impl Default for ClusterOptions {
             has_crash_file: false,
             has_clock_file: false,
             renews_certificates: true,
-            seed: 0,
             hosts: None,
             program: None,
             is_plain: false,
@@ -111,7 +108,7 @@ impl ClusterPool {
         let pool = Arc::new(Self {
             members: Mutex::default(),
             network,
-            links: Links::new(options.seed),
+            links: Links::default(),
             next_id: AtomicU64::new(1),
             directory: Mutex::new(directory),
             root,

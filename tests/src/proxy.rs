@@ -1,4 +1,4 @@
-//! A TCP proxy on every link between nodes, which injects delays, stalls, and partitions in one or
+//! A TCP proxy on every link between nodes, which injects delays and partitions in one or
 //! both directions.
 //!
 //! Every node advertises the address of its proxy, a listener in this process that forwards each
@@ -16,12 +16,12 @@ mod links;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
-pub use links::{LinkState, Links, ProxyLink};
+pub use links::{Links, ProxyLink};
 
 /// Added to a node's id to form the last byte of its source address.
 const SOURCE_OFFSET: u64 = 10;
@@ -43,7 +43,7 @@ pub fn source_address(node_id: u64) -> IpAddr {
 /// connections.
 pub struct NodeProxy {
     address: SocketAddr,
-    unknown_connections: Arc<AtomicU64>,
+    is_listening: watch::Sender<bool>,
     accept_task: JoinHandle<()>,
 }
 
@@ -52,20 +52,22 @@ impl NodeProxy {
     pub async fn open(links: Links, node_id: u64, backend: Backend) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
-        let unknown_connections = Arc::new(AtomicU64::new(0));
-        let accept_task = accept(listener, links, node_id, backend, unknown_connections.clone());
-        Ok(Self { address, unknown_connections, accept_task: tokio::spawn(accept_task) })
+        let (is_listening, switch) = watch::channel(true);
+        let port = Port { address, listener: Some(listener), switch };
+        let accept_task = accept(port, links, node_id, backend);
+        let accept_task = tokio::spawn(accept_task);
+        Ok(Self { address, is_listening, accept_task })
+    }
+
+    /// Closes or reopens the port. While it is closed, connections are refused, as by a host whose
+    /// node has exited.
+    pub fn set_listening(&self, is_listening: bool) {
+        self.is_listening.send_replace(is_listening);
     }
 
     /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
-    }
-
-    /// Returns the number of connections whose source address belongs to no node. Link faults
-    /// cannot apply to them, so any such connection invalidates a test.
-    pub fn unknown_connections(&self) -> u64 {
-        self.unknown_connections.load(Ordering::Relaxed)
     }
 }
 
@@ -75,13 +77,33 @@ impl Drop for NodeProxy {
     }
 }
 
-async fn accept(
-    listener: TcpListener,
-    links: Links,
-    to: u64,
-    backend: Backend,
-    unknown_connections: Arc<AtomicU64>,
-) {
+/// A listener that can be closed and reopened.
+struct Port {
+    address: SocketAddr,
+    listener: Option<TcpListener>,
+    switch: watch::Receiver<bool>,
+}
+
+impl Port {
+    async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
+        loop {
+            if let Some(listener) = &self.listener {
+                tokio::select! {
+                    accepted = listener.accept() => return accepted,
+                    _ = self.switch.wait_for(|is_listening| !is_listening) => {}
+                }
+            }
+            self.listener = None;
+            if self.switch.wait_for(|is_listening| *is_listening).await.is_err() {
+                // The proxy was dropped, and this task is about to be aborted.
+                return std::future::pending().await;
+            }
+            self.listener = Some(TcpListener::bind(self.address).await?);
+        }
+    }
+}
+
+async fn accept(mut listener: Port, links: Links, to: u64, backend: Backend) {
     let mut connections = JoinSet::new();
     loop {
         let accepted = tokio::select! {
@@ -92,7 +114,6 @@ async fn accept(
             continue;
         };
         let Some(from) = node_of(source) else {
-            unknown_connections.fetch_add(1, Ordering::Relaxed);
             reset(incoming);
             continue;
         };

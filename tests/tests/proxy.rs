@@ -1,5 +1,5 @@
-//! Tests the behaviour of the inter-node proxies that the fault tests rely on: delaying, holding
-//! one direction, breaking links and rejecting connections.
+//! Tests the behaviour of the inter-node proxies that the fault tests rely on: delaying, and
+//! holding one direction.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ impl Link {
     async fn new() -> Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let upstream = listener.local_addr()?;
-        let links = Links::new(1);
+        let links = Links::default();
         let front = NodeProxy::open(links.clone(), 2, Arc::new(move || Some(upstream))).await?;
         Ok(Self { links, front, listener })
     }
@@ -83,7 +83,7 @@ async fn data_flows_in_both_directions_and_close_propagates() -> Result<()> {
 async fn delay_applies_to_one_direction_and_preserves_order() -> Result<()> {
     let link = Link::new().await?;
     let (mut one, mut two) = link.connect().await?;
-    let slow = ProxyLink { delay_ms: SLOW_MS, jitter_ms: 60, ..ProxyLink::default() };
+    let slow = ProxyLink { delay_ms: SLOW_MS, ..ProxyLink::default() };
     link.links.set(1, 2, slow);
     let started = Instant::now();
     let mut received = Vec::new();
@@ -101,19 +101,6 @@ async fn delay_applies_to_one_direction_and_preserves_order() -> Result<()> {
     link.links.set(1, 2, ProxyLink { delay_ms, ..slow });
     two.write_all(b"back").await?;
     ensure!(receive(&mut one).await? == b"back");
-    Ok(())
-}
-
-#[tokio::test]
-async fn simulated_packet_loss_stalls_the_stream() -> Result<()> {
-    let link = Link::new().await?;
-    let (mut one, mut two) = link.connect().await?;
-    let lossy = ProxyLink { stalls_per_mille: 1_000, stall_ms: 150, ..ProxyLink::default() };
-    link.links.set(1, 2, lossy);
-    let started = Instant::now();
-    one.write_all(b"late").await?;
-    ensure!(receive(&mut two).await? == b"late");
-    ensure!(started.elapsed() >= Duration::from_millis(150), "no stall");
     Ok(())
 }
 
@@ -147,48 +134,8 @@ async fn connection_over_a_held_link_completes_after_healing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn broken_link_closes_connections_and_rejects_new_ones() -> Result<()> {
-    let link = Link::new().await?;
-    let (mut one, mut two) = link.connect().await?;
-    let mut other = link.connect().await?;
-    link.links.set_both(1, 2, ProxyLink::BROKEN);
-    ensure!(receive(&mut one).await?.is_empty(), "one end is open");
-    ensure!(receive(&mut two).await?.is_empty(), "the other end is open");
-    ensure!(receive(&mut other.0).await?.is_empty(), "another connection is open");
-    let mut rejected = link.dial().await?;
-    ensure!(receive(&mut rejected).await?.is_empty(), "not refused");
-    link.links.heal();
-    let (mut one, mut two) = link.connect().await?;
-    one.write_all(b"again").await?;
-    ensure!(receive(&mut two).await? == b"again");
-    Ok(())
-}
-
-#[tokio::test]
-async fn faults_on_other_links_have_no_effect() -> Result<()> {
-    let link = Link::new().await?;
-    link.links.set_both(1, 3, ProxyLink::BROKEN);
-    link.links.set_both(3, 2, ProxyLink::HELD);
-    let (mut one, mut two) = link.connect().await?;
-    one.write_all(b"ours").await?;
-    ensure!(receive(&mut two).await? == b"ours");
-    Ok(())
-}
-
-#[tokio::test]
-async fn connection_from_unknown_address_is_rejected_and_counted() -> Result<()> {
-    let link = Link::new().await?;
-    let mut unknown_peer = TcpStream::connect(link.front.address()).await?;
-    ensure!(receive(&mut unknown_peer).await?.is_empty(), "a stranger was let in");
-    ensure!(link.front.unknown_connections() == 1, "not counted");
-    link.connect().await?;
-    ensure!(link.front.unknown_connections() == 1, "a node is no stranger");
-    Ok(())
-}
-
-#[tokio::test]
 async fn connection_to_a_stopped_node_is_closed() -> Result<()> {
-    let front = NodeProxy::open(Links::new(1), 2, Arc::new(|| None)).await?;
+    let front = NodeProxy::open(Links::default(), 2, Arc::new(|| None)).await?;
     let socket = TcpSocket::new_v4()?;
     socket.bind(SocketAddr::new(source_address(1), 0))?;
     let mut rejected = socket.connect(front.address()).await?;

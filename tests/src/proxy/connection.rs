@@ -9,15 +9,14 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use super::{Backend, LinkState, Links, ProxyLink, reset};
+use super::{Backend, Links, ProxyLink, reset};
 
 /// Maximum bytes per read.
 const CHUNK_BYTES: usize = 16 * 1024;
 /// Maximum chunks in flight. Beyond that the sender blocks, as with a full TCP window.
 const CHUNKS_MAX: usize = 64;
 
-/// Forwards a connection from node `link.0` to node `link.1` until one end closes it or the link
-/// breaks.
+/// Forwards a connection from node `link.0` to node `link.1` until one end closes it.
 pub(super) async fn forward_connection(
     links: Links,
     link: (u64, u64),
@@ -28,15 +27,8 @@ pub(super) async fn forward_connection(
     let outbound = links.watch(from, to);
     let inbound = links.watch(to, from);
     // Establishing a connection requires both directions.
-    let opened = async {
-        wait_open(outbound.clone()).await;
-        wait_open(inbound.clone()).await;
-    };
-    tokio::select! {
-        () = opened => {}
-        () = wait_broken(outbound.clone()) => return reset(incoming),
-        () = wait_broken(inbound.clone()) => return reset(incoming),
-    }
+    wait_open(outbound.clone()).await;
+    wait_open(inbound.clone()).await;
     let outgoing = match backend() {
         Some(address) => TcpStream::connect(address).await,
         None => Err(io::ErrorKind::ConnectionRefused.into()),
@@ -48,18 +40,11 @@ pub(super) async fn forward_connection(
     let _ = (incoming.set_nodelay(true), outgoing.set_nodelay(true));
     let (from_opener, to_opener) = incoming.into_split();
     let (from_target, to_target) = outgoing.into_split();
-    let forwarded = async {
-        tokio::try_join!(
-            forward_bytes(from_opener, to_target, outbound.clone(), links.random(from, to)),
-            forward_bytes(from_target, to_opener, inbound.clone(), links.random(to, from)),
-        )
-    };
-    tokio::select! {
-        // An error in one direction ends both, because dropping the streams closes them.
-        _ = forwarded => {}
-        () = wait_broken(outbound.clone()) => {}
-        () = wait_broken(inbound.clone()) => {}
-    }
+    // An error in one direction ends both, because dropping the streams closes them.
+    let _ = tokio::try_join!(
+        forward_bytes(from_opener, to_target, outbound),
+        forward_bytes(from_target, to_opener, inbound),
+    );
 }
 
 /// Forwards one direction of a connection until it ends.
@@ -67,7 +52,6 @@ async fn forward_bytes(
     mut reader: OwnedReadHalf,
     mut writer: OwnedWriteHalf,
     link: watch::Receiver<ProxyLink>,
-    mut random: rand::rngs::StdRng,
 ) -> io::Result<()> {
     let (sender, mut receiver) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS_MAX);
     let conditions = link.clone();
@@ -80,7 +64,7 @@ async fn forward_bytes(
                 return Ok(());
             }
             chunk.truncate(count);
-            let latency: Duration = conditions.borrow().latency(&mut random);
+            let latency = Duration::from_millis(conditions.borrow().delay_ms);
             // Preserve the order of the bytes.
             due = due.max(Instant::now() + latency);
             if sender.send((due, chunk)).await.is_err() {
@@ -103,10 +87,5 @@ async fn forward_bytes(
 /// Waits until the link is open.
 async fn wait_open(mut link: watch::Receiver<ProxyLink>) {
     // The sender lives as long as any clone of `Links`.
-    let _ = link.wait_for(|link| link.state == LinkState::Open).await;
-}
-
-/// Waits until the link is broken.
-async fn wait_broken(mut link: watch::Receiver<ProxyLink>) {
-    let _ = link.wait_for(|link| link.state == LinkState::Broken).await;
+    let _ = link.wait_for(|link| !link.is_held).await;
 }

@@ -2,73 +2,32 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
-use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
 use tokio::sync::watch;
-
-/// Whether a link forwards traffic.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum LinkState {
-    #[default]
-    Open,
-    /// Traffic is silently delayed, and new connections hang.
-    Held,
-    /// Existing connections are reset, and new ones are rejected.
-    Broken,
-}
 
 /// Conditions of the directed link from one node to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ProxyLink {
-    pub state: LinkState,
-    /// Fixed delay of every chunk.
+    /// Whether traffic is silently held back, and new connections hang.
+    pub is_held: bool,
+    /// Delay of every chunk.
     pub delay_ms: u64,
-    /// Maximum additional random delay.
-    pub jitter_ms: u64,
-    /// Chunks per thousand that are treated as lost. They and all later chunks wait for `stall_ms`,
-    /// as during a TCP retransmission.
-    pub stalls_per_mille: u32,
-    /// Delay of a lost chunk.
-    pub stall_ms: u64,
 }
 
 impl ProxyLink {
-    /// A link that silently delays all traffic.
-    pub const HELD: Self = Self::with_state(LinkState::Held);
-    /// A link that resets connections and rejects new ones.
-    pub const BROKEN: Self = Self::with_state(LinkState::Broken);
-
-    const fn with_state(state: LinkState) -> Self {
-        Self { state, delay_ms: 0, jitter_ms: 0, stalls_per_mille: 0, stall_ms: 0 }
-    }
-
-    /// Returns the latency of the next chunk.
-    pub(super) fn latency(&self, random: &mut StdRng) -> Duration {
-        let jitter = random.random_range(0..=self.jitter_ms);
-        let is_lost = random.random_range(0..1_000) < self.stalls_per_mille;
-        let stall = if is_lost { self.stall_ms } else { 0 };
-        Duration::from_millis(self.delay_ms + jitter + stall)
-    }
+    pub const HELD: Self = Self { is_held: true, delay_ms: 0 };
 }
 
 /// Keyed by source and destination node.
 type Senders = HashMap<(u64, u64), watch::Sender<ProxyLink>>;
 
 /// All links of a cluster. Clones share their state.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Links {
-    seed: u64,
     senders: Arc<Mutex<Senders>>,
 }
 
 impl Links {
-    /// Creates a set of open links. `seed` determines the jitter.
-    pub fn new(seed: u64) -> Self {
-        Self { seed, senders: Arc::default() }
-    }
-
     /// Sets the link from one node to another.
     pub fn set(&self, from: u64, to: u64, link: ProxyLink) {
         self.with(from, to, |sender| sender.send_replace(link));
@@ -90,11 +49,6 @@ impl Links {
 
     pub(super) fn watch(&self, from: u64, to: u64) -> watch::Receiver<ProxyLink> {
         self.with(from, to, watch::Sender::subscribe)
-    }
-
-    /// Returns the jitter source for one direction of a connection.
-    pub(super) fn random(&self, from: u64, to: u64) -> StdRng {
-        StdRng::seed_from_u64(self.seed ^ (from << 16) ^ to)
     }
 
     fn with<T>(
