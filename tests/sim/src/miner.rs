@@ -38,7 +38,7 @@ pub struct MinerState {
     pub receipts: Vec<Receipt>,
     /// The site of the node that has given it a job.
     pub site: Option<usize>,
-    /// The site and time of its latest accepted share.
+    /// The site and time of its latest accepted share on a current job.
     pub last_accepted: Option<(usize, Instant)>,
     pub longest_response: Duration,
     /// Work that was not accepted, or was done on an outdated job.
@@ -189,7 +189,9 @@ impl Session<'_> {
             if is_accepted {
                 let mut state = self.miner.state.lock();
                 state.receipts[self.worker].accepted += 1;
-                state.last_accepted = Some((self.machine.site, sent));
+                if is_current {
+                    state.last_accepted = Some((self.machine.site, sent));
+                }
                 state.longest_response = state.longest_response.max(sent.elapsed());
                 drop(state);
                 checks::record_commit(self.world, self.machine);

@@ -121,7 +121,14 @@ async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
 
 /// Lasts until the pool has paid, and a miner whose work is wasted would have reached the limit.
 async fn outlast_losses(world: &World) {
+    let since = Instant::now() + LOST_WORK_MAX;
     tokio::join!(payouts_continue(world), sleep(LOST_WORK_MAX + 2 * world.setup.share_interval));
+    // A miner learns that a share is lost only when its response arrives.
+    let is_served = async || {
+        let mut latest = world.miners.iter().map(|miner| miner.state.lock().last_accepted);
+        latest.all(|share| share.is_some_and(|(_, sent)| sent >= since)).then_some(())
+    };
+    world.until("P6: every miner is served", RELEASE_SECONDS, is_served).await;
 }
 
 async fn pause(min_ms: u64, max_ms: u64) {

@@ -13,8 +13,8 @@ fn run(arguments: &str) -> (bool, String) {
 #[test]
 fn seed_replays_exactly() {
     let events = || {
-        let (_, log) = run("--seed=2 --log=info");
-        // Some lines contain the run's directory or a real duration.
+        let (_, log) = run("--seed=2 --log=info,openraft=off");
+        // openraft logs real times, and some lines contain the run's directory or CPU time.
         let lines = log.lines().filter(|it| !it.contains("raftpool-sim-") && !it.contains("CPU"));
         lines.map(str::to_owned).collect::<Vec<_>>()
     };
