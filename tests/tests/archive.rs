@@ -6,3 +6,4 @@ mod coins;
 mod fixture;
 mod nodes;
 mod queries;
+mod sizes;

@@ -11,9 +11,6 @@ const PAGE: &str = include_str!("../../../docs/operations/archive.md");
 
 /// Runs both queries in a coin's directory and checks that they reproduce the ledger's amounts.
 pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {
-    if Command::new("duckdb").arg("-version").output().is_err() {
-        return environment::skip("it requires duckdb; run `make test-tools`");
-    }
     let variables = format!(
         "SET VARIABLE block = {block}; SET VARIABLE miner = '{miner}'; \
          SET VARIABLE day = DATE '1970-01-01' + {day};"
@@ -24,12 +21,7 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
     for (query, count) in queries.into_iter().zip([3, 1]) {
         let lines = query.lines().filter(|line| !line.starts_with("SET VARIABLE"));
         let sql = format!("{variables}\n{}", Vec::from_iter(lines).join("\n"));
-        let output = Command::new("duckdb")
-            .args(["-init", "/dev/null", "-json", "-c", &sql])
-            .current_dir(directory)
-            .output()?;
-        ensure!(output.status.success(), "{output:?}");
-        let rows: Vec<Value> = serde_json::from_slice(&output.stdout).context("no rows")?;
+        let Some(rows) = run(directory, &sql)? else { return Ok(()) };
         ensure!(rows.len() == count, "{rows:?}");
         for row in rows {
             let (computed, recorded) = (&row["computed_atomic"], &row["recorded_atomic"]);
@@ -37,4 +29,17 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
         }
     }
     Ok(())
+}
+
+/// Returns the rows of a query, or `None` if DuckDB is not installed.
+pub fn run(directory: &Path, sql: &str) -> Result<Option<Vec<Value>>> {
+    if Command::new("duckdb").arg("-version").output().is_err() {
+        return environment::skip("it requires duckdb; run `make test-tools`").map(|()| None);
+    }
+    let output = Command::new("duckdb")
+        .args(["-init", "/dev/null", "-json", "-c", sql])
+        .current_dir(directory)
+        .output()?;
+    ensure!(output.status.success(), "{output:?}");
+    serde_json::from_slice(&output.stdout).context("no rows")
 }

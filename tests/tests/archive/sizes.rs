@@ -1,0 +1,65 @@
+//! Tests the size of the archive, and files of both layouts in one directory.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_archive::ArchiveDirectory;
+use raftpool_ledger::archive::{ArchivedCluster, PAGED_FILES_VERSION, Table};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{FinalizeVersion, Settings};
+use raftpool_ledger::testing::{MemoryCluster, sample_settings};
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, compose};
+use raftpool_tests::history::{BusyMonth, History, NEW_YEAR, address, archive_due_months};
+
+use super::queries;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pruning_frees_the_state_and_the_archive_is_smaller() -> Result<()> {
+    let month = BusyMonth::write(200, 300, false).await?;
+    let (month, sizes) = month.prune().await?;
+    month.stop().await;
+    let (before, after) = (sizes.state_before_bytes, sizes.state_after_bytes);
+    let files = Vec::from_iter(sizes.segment.files.iter().map(|it| (&it.table, it.size_bytes)));
+    let found = format!("{:.2}: {before} bytes became {after} and {files:?}", sizes.ratio());
+    println!("{found}");
+    ensure!(sizes.ratio() < 0.8, "{found}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn documented_queries_and_views_read_both_layouts_together() -> Result<()> {
+    let (cluster, root) = (Arc::new(MemoryCluster::new()), tempfile::tempdir()?);
+    let finalize = |version| {
+        let (reason, term) = ("test".into(), cluster.leadership().term);
+        let body = Body::FinalizeVersion(FinalizeVersion { version, reason, term });
+        cluster.propose_now(compose("test", 0, body))
+    };
+    finalize(PAGED_FILES_VERSION - 1)?;
+    let settings = Settings { history_days: 100, ..sample_settings() };
+    let mut history = History::begin(cluster.clone(), settings, NEW_YEAR, (3, 1)).await?;
+    history.advance_days(133).await?;
+    archive_due_months(cluster.clone(), root.path()).await?;
+    finalize(PAGED_FILES_VERSION)?;
+    history.advance_days(30).await?;
+    let reader =
+        ArchivedCluster::wrap(cluster.clone(), Arc::new(ArchiveDirectory::new(root.path())));
+    let statement =
+        || read(&*reader, |state| LedgerView::new(state).statement(&address(1), None, 1_000));
+    let before = statement()?;
+    archive_due_months(cluster.clone(), root.path()).await?;
+    ensure!(statement()? == before, "the statement differs");
+
+    let segments = read(&*cluster, |state| LedgerView::new(state).segments())?;
+    ensure!(segments.len() == 2, "{segments:?}");
+    for (segment, is_paged) in segments.iter().zip([false, true]) {
+        let file = root.path().join(&segment.file(Table::Weights).context("no weights")?.name);
+        let sql = format!("SELECT encodings FROM parquet_metadata('{}')", file.display());
+        let Some(columns) = queries::run(root.path(), &sql)? else { return Ok(()) };
+        ensure!(columns[0].to_string().contains("DELTA") == is_paged, "{columns:?}");
+        let (block, day) = (segment.range.first_block + 9, segment.range.end_day - 10);
+        queries::recompute(&root.path().join("xelis"), block, &address(1), day)?;
+    }
+    Ok(())
+}
