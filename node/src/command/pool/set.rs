@@ -132,7 +132,7 @@ mod tests {
         let node = async {
             let (mut settings, mut requests) = (json!(current), Vec::new());
             for key in ["solo_fee_bps", "pplns_fee_bps"] {
-                let problem = json!({"title": "Conflict", "detail": "overtaken", "status": 409});
+                let problem = json!({"type": "", "title": "", "status": 409, "code": "overtaken", "detail": ""});
                 requests.push(respond(&listener, 409, problem).await);
                 settings[key] = 333.into();
                 let shown = json!({
@@ -144,10 +144,12 @@ mod tests {
             requests
         };
         let confirmation = Confirmation::default();
-        let command = submit(&client, &assignment, current.clone(), &confirmation);
-        let (result, requests) = tokio::join!(command, node);
-        let error = result.unwrap_err().to_string();
-        assert!(error.contains("someone else has just changed pplns_fee_bps"), "{error}");
+        let command = async {
+            let result = submit(&client, &assignment, current.clone(), &confirmation).await;
+            let error = format!("{:#}", result.unwrap_err());
+            assert!(error.contains("someone else has just changed pplns_fee_bps"), "{error}");
+        };
+        let ((), requests) = tokio::join!(command, node);
         let (settings, replaces) = (&requests[1]["settings"], &requests[1]["replaces"]);
         assert_eq!([&settings["pplns_fee_bps"], &settings["solo_fee_bps"]], [700, 333]);
         assert_eq!(replaces["solo_fee_bps"], 333);
