@@ -309,7 +309,10 @@ payout_interval_ms = 200
     async fn mine_monero_share(&self, miner: u64) -> Result<()> {
         let stratum = self.monero.stratum().context("no listener")?;
         let login = format!("{}.rig", regtest::address(miner));
-        let mut miner = Miner::connect(stratum, &login, None).await?;
+        let mut miner = wait::until("the node admits Monero miners", DEADLINE, || async {
+            Ok(Some(Miner::connect(stratum, &login, None).await?))
+        })
+        .await?;
         Ok(miner.mine_share().await?)
     }
 

@@ -95,6 +95,11 @@ async fn mine_share(
     worker: &str,
     hasher: &Arc<dyn Hasher>,
 ) -> Result<()> {
+    wait::until("node 1 admits Monero miners", DEADLINE, || async {
+        let status = fixture.first.probe("/api/v1/coins/monero/readyz?for=stratum").await?;
+        Ok((status == 200).then_some(()))
+    })
+    .await?;
     let login = format!("{}.{worker}", fixture.payee.address());
     let mining = async {
         let mut miner = Miner::connect(pool, &login, Some(hasher.clone())).await?;
@@ -150,9 +155,6 @@ async fn kill_hasher(fixture: &MoneroFixture) -> Result<()> {
         let restarts = fixture.first.metric("raftpool_hasher_restarts_total").await?;
         let seeds = fixture.first.metric("raftpool_hasher_seeds_ready").await?;
         ensure!(restarts > 0.0 && seeds > 0.0, "{restarts} restarts, {seeds} seeds");
-        // Logins are rejected if the restart took so long that jobs stopped.
-        let pool = fixture.first.api("/api/v1/pool").await?;
-        ensure!(pool["node"]["template"].is_object(), "no job: {pool}");
         Ok(Some(()))
     })
     .await
