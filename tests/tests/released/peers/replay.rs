@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use anyhow::{Context, Result, anyhow, ensure};
 use openraft::EntryPayload;
 use prost::Message;
-use protox::prost_reflect::{DynamicMessage, Value};
+use protox::prost_reflect::{DynamicMessage, ReflectMessage, Value};
 use raftpool::system::now_ms;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ClockResponse, NodeResponse};
@@ -122,8 +122,9 @@ impl Replay {
         let response = reply.map_err(|status| anyhow!("{}: {status:?}", call.method))?;
         let output = self.peers.schema.method(&call.method)?.output();
         let mut response = DynamicMessage::decode(output, response.0.as_slice())?;
+        // The release ignores newer fields. Taking them leaves markers that affect equality.
         response.take_unknown_fields().for_each(drop);
-        Ok(response)
+        Ok(DynamicMessage::decode(response.descriptor(), response.encode_to_vec().as_slice())?)
     }
 
     /// Replays the exchange at a position, and returns the recorded and the current response.

@@ -5,7 +5,7 @@ use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::panel::{Fault, Gauges, Severity, Vitals};
-use raftpool_api::panel::{JOBS_FAULT, evaluate, findings, merge_coin_findings};
+use raftpool_api::panel::{JOBS_FAULT, STALLED_FAULT, evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 use serde_json::json;
@@ -55,6 +55,15 @@ async fn public_status_distinguishes_down_node_from_delayed_payouts() {
     let mut down = cluster(Vitals::default()).await;
     down.nodes[2].reachable = false;
     assert_eq!(shown(down), (Health::Degraded, false));
+}
+
+#[tokio::test]
+async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majority() {
+    let mut status = cluster(with_fault(STALLED_FAULT)).await;
+    assert_eq!(runbooks(&status), ["FollowerLags"]);
+    status.nodes[1].reachable = false;
+    evaluate(&mut status, None, NOW_MS);
+    assert_eq!(status.health, Health::NoQuorum);
 }
 
 fn with_fault(kind: &str) -> Vitals {
