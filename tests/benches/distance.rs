@@ -95,7 +95,8 @@ impl Regions {
     }
 
     fn delay(&self, round_trip: Duration) {
-        let link = ProxyLink { delay_ms: round_trip.as_millis() as u64 / 2, ..ProxyLink::default() };
+        let link =
+            ProxyLink { delay_ms: round_trip.as_millis() as u64 / 2, ..ProxyLink::default() };
         for (one, other) in [(1, 2), (1, 3), (2, 3)] {
             self.pool.links.set_both(one, other, link);
         }

@@ -32,7 +32,8 @@ impl Overview<'_> {
     pub(super) fn network(&self) -> (f64, f64) {
         let parse = |text: &str| number(text).unwrap_or_default();
         let template = self.template.as_ref();
-        let values = template.map(|it| (parse(&it.network_hashrate), parse(&it.network_difficulty)));
+        let values =
+            template.map(|it| (parse(&it.network_hashrate), parse(&it.network_difficulty)));
         values.unwrap_or_default()
     }
 

@@ -74,7 +74,8 @@ async fn stats(State(app): State<App>) -> Reply {
     let activity = activity(&app).await;
     read_overview(&app, move |view, overview, now_ms| {
         let active = activity.values().chain([&overview.miner_stats.active]);
-        let (addresses, workers): (Vec<_>, Vec<_>) = active.map(|it| (it.miners, it.workers)).unzip();
+        let (addresses, workers): (Vec<_>, Vec<_>) =
+            active.map(|it| (it.miners, it.workers)).unzip();
         let (network_hashrate, network_difficulty) = overview.network();
         let (pool, template) = (&overview.pool, overview.template.as_ref());
         let blocks = view.blocks(None, BLOCKS_MAX)?;

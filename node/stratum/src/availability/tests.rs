@@ -35,7 +35,9 @@ impl Node {
                 waited.map(drop).map_err(|_| "no leader".to_owned())
             }
         };
-        tokio::spawn(async move { availability.monitor(check_commit, || jobs.lock().clone()).await });
+        tokio::spawn(
+            async move { availability.monitor(check_commit, || jobs.lock().clone()).await },
+        );
         assert!(node.availability.current().is_err(), "available before any check");
         node.availability.until_available().await;
         node

@@ -154,9 +154,9 @@ fn describe_coin(coin: &Coin, about: &PoolMetadata) -> Value {
 
 /// Returns the Stratum ports of this node.
 fn ports(status: ClusterStatus, about: &PoolMetadata) -> Map<String, Value> {
-    let vardiff = about.difficulty_range.map(|(minimum, maximum)| {
-        json!({ "minDiff": minimum as f64, "maxDiff": maximum as f64 })
-    });
+    let vardiff = about
+        .difficulty_range
+        .map(|(minimum, maximum)| json!({ "minDiff": minimum as f64, "maxDiff": maximum as f64 }));
     let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
     let public = node.and_then(|node| node.public).unwrap_or_default();
     let endpoints = public.endpoints.into_iter();
