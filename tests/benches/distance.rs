@@ -189,16 +189,16 @@ impl Regions {
         returning.kill().await;
         let first = leader.process.metric(APPLIED).await?;
         let running = [&leader, &followers[1]].into_iter().cycle().take(16);
-        try_join_all(running.map(|member| async {
-            let mut miner = connect(member).await?;
-            while leader.process.metric(APPLIED).await? < first + BACKLOG_ENTRIES as f64 {
+        let mut miners = try_join_all(running.map(|member| connect(member))).await?;
+        while leader.process.metric(APPLIED).await? < first + BACKLOG_ENTRIES as f64 {
+            try_join_all(miners.iter_mut().map(|miner| async move {
                 for _ in 0..100 {
-                    share_accepted(&mut miner).await?;
+                    share_accepted(miner).await?;
                 }
-            }
-            anyhow::Ok(())
-        }))
-        .await?;
+                anyhow::Ok(())
+            }))
+            .await?;
+        }
         let last = leader.process.metric(APPLIED).await?;
 
         // Hold the entries back until the node can report its progress.
