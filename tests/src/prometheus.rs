@@ -25,10 +25,7 @@ const WINDOWS: [&str; 4] = ["[5m]", "[10m]", "[15m]", "[6h]"];
 /// Age thresholds in the rules, and their replacements.
 const AGES: [(&str, &str); 2] = [
     ("raftpool_template_age_seconds > 60", "raftpool_template_age_seconds > 5"),
-    (
-        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 3600"#,
-        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 5"#,
-    ),
+    ("raftpool_payout_open_age_seconds) > 3600", "raftpool_payout_open_age_seconds) > 5"),
 ];
 
 /// A running Prometheus server, which is killed on drop.
