@@ -255,6 +255,8 @@ async fn incremental_backup_reads_changed_files_twice_and_no_others() {
     let mut store = Store::open(&options).unwrap();
     apply_samples(&store, 0..2).await;
     grow(&store, 2..8_000).await;
+    // Empties level 0, where a fourth table would start a compaction that replaces every file.
+    store.state().compact().unwrap();
     let mut previous = back_up(&store, root.path(), 1);
     for (created_at_ms, indexes) in [(2, 8_000..8_001), (3, 8_001..10_000)] {
         grow(&store, indexes).await;
