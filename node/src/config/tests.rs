@@ -63,7 +63,9 @@ fn example_names_every_key_with_its_default() {
         })
         .collect::<Vec<_>>()
         .join("\n");
-    let (plain, explicit) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
+    let (plain, mut explicit) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
+    // This lists the keys that the file sets, whatever their values.
+    explicit.raw.written_settings.clear();
     assert!(uncommented.contains("\ngrace_heights = 3"));
     assert_eq!(format!("{:?}", plain.raw), format!("{:?}", explicit.raw));
 }
